@@ -55,7 +55,7 @@ int serve_console(tools::Arguments arguments) {
   }
   cluster.service().watch->begin();
   // Browsers do not send the fragment to the server.
-  tools::print_line("The console is at ", admin::console::url_of((*server)->addresses().front()),
+  tools::print_line("The console is at ", services::console::url_of((*server)->addresses().front()),
                     is_given ? "" : "#token=" + token);
   std::fflush(stdout);
   signals.started();

@@ -14,8 +14,8 @@
 namespace barnabas::apps {
 namespace {
 
-using admin::doctor::Report;
-using DoctorReply = Result<admin::doctor::Reply, std::string>;
+using services::doctor::Report;
+using DoctorReply = Result<services::doctor::Reply, std::string>;
 
 constexpr const char* kOwnEndpoint = "http://127.0.0.1:9080";
 
@@ -50,12 +50,12 @@ DoctorReply ask_endpoint(std::string url, const std::string& target) {
   if (response->status == 401)
     return unexpected(
         std::string("The endpoint needs its token in the environment variable BARNABAS_TOKEN."));
-  return admin::doctor::Reply{response->status, std::move(response->body)};
+  return services::doctor::Reply{response->status, std::move(response->body)};
 }
 
 DoctorReply ask_router(const http::Router& router, const std::string& target) {
   http::Response response = router.ask({.method = "GET", .path = target});
-  return admin::doctor::Reply{response.status, std::move(response.body)};
+  return services::doctor::Reply{response.status, std::move(response.body)};
 }
 
 std::int32_t seconds_of(const tools::Options& options, std::string_view name, std::int32_t otherwise) {
@@ -73,9 +73,9 @@ Result<Report, std::string> examine_cluster(const tools::Options& options, const
                          std::min<std::chrono::milliseconds>(watch / kSamples, std::chrono::seconds(10)));
   const auto get = [&cluster](const std::string& target) { return ask_router(cluster.router(), target); };
   // The first look starts the samples, and shows whether the cluster responds at all.
-  if (auto first = admin::doctor::make_report(get, query); !first) return first;
+  if (auto first = services::doctor::make_report(get, query); !first) return first;
   std::this_thread::sleep_for(watch + watch / kSamples);
-  return admin::doctor::make_report(get, query);
+  return services::doctor::make_report(get, query);
 }
 
 int print_findings(tools::Arguments arguments) {
@@ -88,7 +88,7 @@ int print_findings(tools::Arguments arguments) {
   const std::string query = concat("?patience_seconds=", patience);
   const std::string url = options.optional("url").value_or(kOwnEndpoint);
   const auto report = is_direct ? examine_cluster(options, query)
-                                : admin::doctor::make_report(std::bind_front(ask_endpoint, url), query);
+                                : services::doctor::make_report(std::bind_front(ask_endpoint, url), query);
   if (!report) {
     tools::print_error_line("The doctor cannot examine the cluster: ", report.error());
     return EXIT_FAILURE;

@@ -34,15 +34,15 @@ ForeignCluster::ForeignCluster(tools::AdminSettings settings, std::string client
                                std::chrono::milliseconds history_interval, client::RegistryTransport registry,
                                std::string name)
     : client_(foreign_settings(std::move(settings), std::move(client_id))),
-      service_(std::make_shared<admin::Service>(admin::ServiceParts{
+      service_(std::make_shared<services::Service>(services::ServiceParts{
           .sender = std::shared_ptr<client::Sender>(&client_.sender(), [](client::Sender*) {}),
           .workers = &workers_,
           .name = std::move(name),
           .history_interval = history_interval,
           .schemas = registry ? std::make_shared<client::RegistryClient>(
-                                    admin::Workers::stepping_aside(std::move(registry)))
+                                    services::Workers::stepping_aside(std::move(registry)))
                               : nullptr})),
-      router_(admin::make_api(*service_)) {}
+      router_(services::make_api(*service_)) {}
 
 ForeignCluster::~ForeignCluster() {
   client_.stop();

@@ -24,13 +24,13 @@ class ForeignCluster {
   ~ForeignCluster();
   ForeignCluster(const ForeignCluster&) = delete;
 
-  admin::Service& service() { return *service_; }
+  services::Service& service() { return *service_; }
   const http::Router& router() const { return router_; }
 
  private:
   tools::AdminClient client_;
-  admin::Workers workers_;
-  const std::shared_ptr<admin::Service> service_;
+  services::Workers workers_;
+  const std::shared_ptr<services::Service> service_;
   const http::Router router_;
 };
 

@@ -109,7 +109,7 @@ int run_proxy(std::span<const std::string> words) {
       return EXIT_FAILURE;
     }
     admin = std::move(*started);
-    proxy_logger.info("The console is at ", admin::console::url_of(admin->addresses().front()));
+    proxy_logger.info("The console is at ", services::console::url_of(admin->addresses().front()));
   }
   signals.started();
   log_start(proxy, (clock.monotonic_ns() - began_ns) / 1'000'000);

@@ -63,8 +63,8 @@ std::vector<std::string> client_prefixes() {
   return {"client.", "consumer.", "producer.", "admin."};
 }
 
-admin::rest::Options proxy_options(const SettingsReader& properties) {
-  admin::rest::Options options;
+services::rest_proxy::Options proxy_options(const SettingsReader& properties) {
+  services::rest_proxy::Options options;
   options.instance_timeout =
       tools::time_property(properties, "consumer.instance.timeout.ms", options.instance_timeout, 1);
   options.poll_timeout =
@@ -147,7 +147,7 @@ std::unique_ptr<client::RegistryClient> open_registry(const SettingsReader& prop
   if (text_property(registry, "schema.registry.url", "").empty()) return nullptr;
   auto transport = client::registry_transport(security::SettingLookup(registry));
   if (!transport) throw tools::illegal_argument(transport.error());
-  return std::make_unique<client::RegistryClient>(admin::Workers::stepping_aside(std::move(*transport)));
+  return std::make_unique<client::RegistryClient>(services::Workers::stepping_aside(std::move(*transport)));
 }
 
 // Stacks take the open port as the sign that the proxy is ready.
@@ -162,10 +162,10 @@ void await_brokers(client::Cluster& cluster) {
 void serve(const SettingsReader& properties, StopSignals& signals,
            const std::function<void(const std::vector<std::string>&)>& on_ready) {
   network::IoThreads threads({.threads = 1, .name = "rest"});
-  const admin::rest::Options options = proxy_options(properties);
+  const services::rest_proxy::Options options = proxy_options(properties);
   auto http = rest_server_options(properties, threads);
   if (!http) throw tools::illegal_argument(http.error());
-  http->connections_max = admin::rest::kConnectionsMax;
+  http->connections_max = services::rest_proxy::kConnectionsMax;
   const auto registry = open_registry(properties);
   const client::SubjectRules subjects = subject_rules(properties);
   const client::ProducerOptions producing = producing_options(properties);
@@ -181,14 +181,14 @@ void serve(const SettingsReader& properties, StopSignals& signals,
   const std::shared_ptr<client::Cluster> cluster = connect();
   await_brokers(*cluster);
   signals.started();
-  admin::Workers workers;
-  const auto service = std::make_shared<admin::Service>(
-      admin::ServiceParts{.sender = cluster,
-                          .workers = &workers,
-                          .schemas = {registry.get(), [](client::RegistryClient*) {}},
-                          .subjects = subjects,
-                          .producing = producing});
-  admin::rest::RestProxy proxy({.service = *service, .connect = connect, .options = options});
+  services::Workers workers;
+  const auto service = std::make_shared<services::Service>(
+      services::ServiceParts{.sender = cluster,
+                             .workers = &workers,
+                             .schemas = {registry.get(), [](client::RegistryClient*) {}},
+                             .subjects = subjects,
+                             .producing = producing});
+  services::rest_proxy::RestProxy proxy({.service = *service, .connect = connect, .options = options});
   const auto server = http::Server::start(*http, proxy.router());
   if (server) {
     const std::vector<std::string> addresses = (*server)->addresses();

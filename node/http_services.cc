@@ -100,7 +100,7 @@ class SeparateConnections final : public client::Sender {
 
 }  // namespace
 
-HttpServices::HttpServices(Parts parts) : parts_(parts), workers_(std::make_unique<admin::Workers>()) {}
+HttpServices::HttpServices(Parts parts) : parts_(parts), workers_(std::make_unique<services::Workers>()) {}
 
 HttpServices::~HttpServices() = default;
 
@@ -116,7 +116,8 @@ Result<void, std::string> HttpServices::choose_schemas() {
     transport = [this](const auto&... request) { return registry_->transport()(request...); };
   }
   if (transport)
-    schemas_ = std::make_shared<client::RegistryClient>(admin::Workers::stepping_aside(std::move(transport)));
+    schemas_ =
+        std::make_shared<client::RegistryClient>(services::Workers::stepping_aside(std::move(transport)));
   return {};
 }
 
@@ -124,7 +125,7 @@ Result<void, std::string> HttpServices::open_admin() {
   if (auto chosen = choose_schemas(); !chosen) return chosen;
   const auto layers = parts_.configs.layers();
   const Node& node = parts_.node;
-  service_ = std::make_shared<admin::Service>(admin::ServiceParts{
+  service_ = std::make_shared<services::Service>(services::ServiceParts{
       .sender = node.own_client(),
       .workers = workers_.get(),
       .address_of = [&node](std::int32_t id,
@@ -153,7 +154,7 @@ Result<void, std::string> HttpServices::open_admin() {
   }
   if (layers->text("admin.authentication") == "basic")
     options.access.check_user = std::bind_front(&HttpServices::check_user, this);
-  const http::Router api = admin::make_api(*service_, kept != nullptr ? kept->controls() : http::Router());
+  const http::Router api = services::make_api(*service_, kept != nullptr ? kept->controls() : http::Router());
   router_ = with_start(api, serves_);
   auto addresses = listen_for_admin(options);
   if (auto others = addresses ? options.listeners : admin_listeners_on_free_ports(*layers, parts_.listeners);
@@ -174,7 +175,7 @@ Result<void, std::string> HttpServices::open_redpanda(http::Access access, const
   if (options.listeners.empty()) return {};
   if (auto added = add_certificate(options, "redpanda"); !added) return added;
   // In Redpanda, this port leads to no records or schemas.
-  const admin::RedpandaPort port{
+  const services::RedpandaPort port{
       .has_all_routes = !is_secured_broker(*layers, parts_.listeners) &&
                         layers->text("barnabas.registry.authentication") != "basic" &&
                         layers->text("barnabas.rest.authentication") != "basic",
@@ -195,7 +196,7 @@ Result<void, std::string> HttpServices::open_redpanda(http::Access access, const
     }
     return now;
   };
-  redpanda_router_ = with_start(admin::make_redpanda_api(*service_, api, port), serves_);
+  redpanda_router_ = with_start(services::make_redpanda_api(*service_, api, port), serves_);
   if (auto started = http::Server::start(std::move(options), redpanda_router_))
     redpanda_server_ = std::move(*started);
   else
@@ -228,7 +229,7 @@ void HttpServices::start(Logins logins, const security::LoginEnvironment& scram_
   if (has_service(*layers, "barnabas.registry.listeners"))
     registry_ = std::make_unique<registry::Service>(*service_->sender, registry_options(node, *layers));
   if (has_service(*layers, "barnabas.rest.listeners"))
-    rest_proxy_ = std::make_unique<admin::rest::RestProxy>(admin::rest::Parts{
+    rest_proxy_ = std::make_unique<services::rest_proxy::RestProxy>(services::rest_proxy::Parts{
         .service = *service_,
         .connect = [&node] { return std::make_shared<SeparateConnections>(node); },
         .options = {.instance_timeout =
@@ -236,8 +237,8 @@ void HttpServices::start(Logins logins, const security::LoginEnvironment& scram_
   const broker::NodeEnvironment& environment = node.parts().environment;
   scram_keys_ = scram_users.find_scram_keys;
   logins.push_back(scram_login(scram_users));
-  users_ = std::make_shared<admin::Users>([all = admin::Realms{{"", std::move(logins)}}] { return all; },
-                                          parts_.threads, environment.clock);
+  users_ = std::make_shared<services::Users>(
+      [all = services::Realms{{"", std::move(logins)}}] { return all; }, parts_.threads, environment.clock);
   if (own_token_) node.parts().logs.make_room(node.parts().logs.metadata_directory());
   if (own_token_)
     if (auto published = own_token_->publish(node.parts().logs.metadata_directory()); !published)
@@ -250,7 +251,7 @@ void HttpServices::open_metrics() {
   http::ServerOptions options{.listeners = layers->list("barnabas.metrics.listeners"),
                               .access = service_access(*layers, parts_.listeners)};
   if (options.listeners.empty()) return;
-  metrics_router_ = admin::make_exporter(*service_);
+  metrics_router_ = services::make_exporter(*service_);
   if (const auto added = add_certificate(options); !added) return http_logger.warn(added.error());
   auto started = http::Server::start(options, metrics_router_);
   if (!started) return http_logger.warn(started.error(), ". The address is from barnabas.metrics.listeners");
@@ -266,7 +267,7 @@ Result<void, std::string> HttpServices::open_others() {
         !opened)
       return opened;
   if (!rest_proxy_) return {};
-  return open_other(rest_server_, "rest", {.connections_max = admin::rest::kConnectionsMax},
+  return open_other(rest_server_, "rest", {.connections_max = services::rest_proxy::kConnectionsMax},
                     "GET,POST,PUT,PATCH,DELETE", rest_proxy_->router());
 }
 
@@ -328,7 +329,7 @@ std::vector<std::string> HttpServices::rest_proxy_addresses() const {
 }
 
 std::string HttpServices::console_url() const {
-  return admin_addresses_.empty() ? "" : admin::console::url_of(admin_addresses_.front());
+  return admin_addresses_.empty() ? "" : services::console::url_of(admin_addresses_.front());
 }
 
 std::string HttpServices::token() const {

@@ -14,14 +14,14 @@
 #include "node/node.h"
 #include "security/settings.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 class Service;
 class Users;
 class Workers;
-namespace rest {
+namespace rest_proxy {
 class RestProxy;
 }
-}  // namespace barnabas::admin
+}  // namespace barnabas::services
 namespace barnabas::client {
 class RegistryClient;
 }
@@ -92,15 +92,15 @@ class HttpServices {
 
   const Parts parts_;
   std::atomic<bool> serves_ = false;  // read by the servers' threads
-  const std::unique_ptr<admin::Workers> workers_;
+  const std::unique_ptr<services::Workers> workers_;
   std::shared_ptr<client::RegistryClient> schemas_;
-  std::shared_ptr<admin::Service> service_;
+  std::shared_ptr<services::Service> service_;
   http::Router router_, metrics_router_, redpanda_router_;
   std::optional<AdminToken> own_token_;  // none if admin.token is set
-  std::shared_ptr<admin::Users> users_;
+  std::shared_ptr<services::Users> users_;
   decltype(security::LoginEnvironment::find_scram_keys) scram_keys_;
   std::unique_ptr<registry::Service> registry_;
-  std::unique_ptr<admin::rest::RestProxy> rest_proxy_;
+  std::unique_ptr<services::rest_proxy::RestProxy> rest_proxy_;
   std::unique_ptr<http::Server> admin_server_, metrics_server_, registry_server_, rest_server_,
       redpanda_server_;
   std::vector<std::string> admin_addresses_;

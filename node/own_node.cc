@@ -7,8 +7,8 @@
 namespace barnabas::node {
 namespace {
 
-admin::cluster::DamagedReplica::State shown_state(broker::ReplicaDamage::State state) {
-  using Shown = admin::cluster::DamagedReplica::State;
+services::cluster::DamagedReplica::State shown_state(broker::ReplicaDamage::State state) {
+  using Shown = services::cluster::DamagedReplica::State;
   using enum broker::ReplicaDamage::State;
   switch (state) {
     case kWaiting:
@@ -23,15 +23,15 @@ admin::cluster::DamagedReplica::State shown_state(broker::ReplicaDamage::State s
   return Shown::kLost;
 }
 
-class OwnNode final : public admin::Node {
+class OwnNode final : public services::Node {
  public:
   OwnNode(const node::Node& node, MetricsRegistry& metrics, const dispatch::OpenConnections& connections)
       : node_(node), metrics_(metrics), connections_(connections) {}
 
   std::int32_t id() const override { return node_.node_id(); }
-  admin::ClusterInfo cluster() const override {
+  services::ClusterInfo cluster() const override {
     const auto image = node_.metadata().get();
-    admin::ClusterInfo info{node_.cluster_id()};
+    services::ClusterInfo info{node_.cluster_id()};
     if (image->broker(image->controller_id()) != nullptr) info.controller_id = image->controller_id();
     return info;
   }
@@ -50,8 +50,8 @@ class OwnNode final : public admin::Node {
     node_.groups().copy_causes_to(all);
     return all;
   }
-  std::vector<admin::cluster::DamagedReplica> damaged_replicas() const override {
-    std::vector<admin::cluster::DamagedReplica> all;
+  std::vector<services::cluster::DamagedReplica> damaged_replicas() const override {
+    std::vector<services::cluster::DamagedReplica> all;
     for (const auto& [partition, damage, state] : node_.repairs().damages()) {
       all.push_back({.partition = partition, .state = shown_state(state), .cause = damage.cause});
       if (damage.from >= damage.to) continue;
@@ -84,8 +84,8 @@ class OwnNode final : public admin::Node {
 
 }  // namespace
 
-std::shared_ptr<const admin::Node> own_node(const Node& node, MetricsRegistry& metrics,
-                                            const dispatch::OpenConnections& connections) {
+std::shared_ptr<const services::Node> own_node(const Node& node, MetricsRegistry& metrics,
+                                               const dispatch::OpenConnections& connections) {
   return std::make_shared<OwnNode>(node, metrics, connections);
 }
 

@@ -11,7 +11,7 @@
 namespace barnabas::node {
 
 // Call its methods after the broker has started. The arguments outlive the result.
-std::shared_ptr<const admin::Node> own_node(const Node& node, MetricsRegistry& metrics,
-                                            const dispatch::OpenConnections& connections);
+std::shared_ptr<const services::Node> own_node(const Node& node, MetricsRegistry& metrics,
+                                               const dispatch::OpenConnections& connections);
 
 }  // namespace barnabas::node

@@ -100,7 +100,7 @@ Result<FileSettings, std::string> read_file(const std::string& path) {
 // Replaces non-ASCII characters by \uXXXX, which every reader of .properties files understands.
 std::string with_escapes(std::string_view utf8) {
   std::string text;
-  for (const char16_t unit : barnabas::coordination::utf16(utf8)) {
+  for (const char16_t unit : barnabas::coordinators::utf16(utf8)) {
     if (unit < 0x80) {
       text += static_cast<char>(unit);
       continue;

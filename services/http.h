@@ -4,7 +4,7 @@
 #include "network/http/router.h"
 #include "network/http/urls.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 using http::Audience;
 using http::BodyPart;
@@ -22,4 +22,4 @@ using http::Route;
 using http::Router;
 using http::split_path;
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -2,7 +2,7 @@
 
 #include "common/assert.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 std::string_view Right::resource(const http::Request& request) const {
   // The names are those of the APIs that the routes follow.
@@ -28,4 +28,4 @@ bool Rights::allows(const Right& right, std::string_view name) const {
          allows(*right.operation, right.type, name);
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

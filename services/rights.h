@@ -7,7 +7,7 @@
 #include "network/http/message.h"
 #include "security/authorizer.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 using security::Audit;
 using security::Operation;
@@ -56,4 +56,4 @@ class Rights {
   std::string user_, address_;
 };
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

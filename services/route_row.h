@@ -8,7 +8,7 @@
 #include "services/http.h"
 #include "services/rights.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 // Each service has its own type of function, and runs it on its own threads. `Traits` has what only that
 // service needs.
@@ -54,4 +54,4 @@ struct RouteRow {
   Traits traits;
 };
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

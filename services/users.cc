@@ -11,7 +11,7 @@
 #include "security/sasl/plain.h"
 #include "security/sasl/scram.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 constexpr std::int64_t kRememberNs = 10'000'000'000;
@@ -154,4 +154,4 @@ void Users::finish(http::User user, http::UserAnswer answer) {
   });
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -15,7 +15,7 @@
 #include "network/http/access.h"
 #include "security/listener_login.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 // The listeners of one cluster. They have the same users for SCRAM.
 struct Realm {
@@ -63,4 +63,4 @@ class Users : public std::enable_shared_from_this<Users> {
   bool checks_ GUARDED_BY(mutex_) = false;
 };
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -4,13 +4,13 @@
 
 namespace barnabas::apps {
 
-Result<std::vector<admin::NewTopic>, std::string> parse_created_topics(std::string_view text,
-                                                                       char separator) {
-  std::vector<admin::NewTopic> topics;
+Result<std::vector<services::NewTopic>, std::string> parse_created_topics(std::string_view text,
+                                                                          char separator) {
+  std::vector<services::NewTopic> topics;
   for (const std::string& item : split(text, separator)) {
     if (item.empty()) continue;
     const std::vector<std::string> parts = split(item, ':');
-    admin::NewTopic topic{.name = parts[0]};
+    services::NewTopic topic{.name = parts[0]};
     const auto read = [&parts](std::size_t at, std::optional<std::int32_t>& to) {
       if (at >= parts.size() || parts[at].empty()) return true;
       to = parse_number<std::int32_t>(parts[at]);

@@ -12,6 +12,7 @@ namespace barnabas::apps {
 
 // Reads KAFKA_CREATE_TOPICS: "name:partitions:replicas[:cleanup.policy]", separated by `separator`. Missing
 // numbers are the broker's defaults. The error names the item.
-Result<std::vector<admin::NewTopic>, std::string> parse_created_topics(std::string_view text, char separator);
+Result<std::vector<services::NewTopic>, std::string> parse_created_topics(std::string_view text,
+                                                                          char separator);
 
 }  // namespace barnabas::apps

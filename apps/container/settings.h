@@ -30,7 +30,7 @@ struct ContainerFacts {
 
 struct ContainerSettings {
   broker::ConfigTexts texts = {};  // for server.properties, without what `of_file` has
-  std::vector<admin::NewTopic> topics = {};
+  std::vector<services::NewTopic> topics = {};
   std::string initial_controllers = {};  // as in kafka-storage format
   std::optional<LogLevel> log_level = {};
   std::vector<std::string> notes = {};     // sentences for the log: what was derived or ignored

@@ -17,7 +17,7 @@
 #include "apps/container/exporter.h"
 #include "apps/container/init_scripts.h"
 #include "apps/container/listeners.h"
-#include "apps/container/redpanda.h"
+#include "apps/container/redpanda/redpanda.h"
 #include "apps/container/sample_file.h"
 #include "apps/container/settings.h"
 #include "apps/container/settings_files.h"
@@ -134,12 +134,12 @@ void wait_for_brokers(node::Server& server, std::int32_t count) {
 
 // Creates the topics of KAFKA_CREATE_TOPICS that do not exist yet. With `has_stack`, the brokers for their
 // replicas may still be starting.
-Result<void, std::string> create_topics(node::Server& server, const std::vector<admin::NewTopic>& topics,
+Result<void, std::string> create_topics(node::Server& server, const std::vector<services::NewTopic>& topics,
                                         bool has_stack) {
-  for (const admin::NewTopic& topic : topics) {
+  for (const services::NewTopic& topic : topics) {
     if (has_stack) wait_for_brokers(server, topic.replication_factor.value_or(1));
     client::Requester requester(*server.node().own_client(), std::chrono::seconds(10));
-    const auto created = admin::cluster::create_topic(requester, topic);
+    const auto created = services::cluster::create_topic(requester, topic);
     start_logger.info("Topic ", topic.name, ": ", created ? "created" : created.error().message);
   }
   return {};

@@ -267,8 +267,8 @@ TEST(ContainerConsoles, AFileThatCannotBeReadEndsTheStart) {
 TEST(ContainerConsoles, EachChangingRouteHasItsKind) {
   std::map<Changes, std::string> ids;
   http::Router router;
-  admin::add_resource_routes(
-      router, [](const admin::Serve&) { return [](const http::RequestPtr&, http::Responder) {}; });
+  services::add_resource_routes(
+      router, [](const services::Serve&) { return [](const http::RequestPtr&, http::Responder) {}; });
   for (const http::Route& route : router.routes())
     if (route.method != "GET") ids[change_of(route.method, route.path)] += concat(route.operation_id, " ");
   const std::map<Changes, std::string> wanted = {

@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "apps/container/redpanda.h"
+#include "apps/container/redpanda/redpanda.h"
 #include "common/strings/text.h"
 
 namespace barnabas::apps {

@@ -16,7 +16,7 @@ inline std::optional<std::int32_t> coordinator_leader(const controller::Metadata
   const auto found = image.topic(topic);
   if (!found || found->partition_count() == 0) return std::nullopt;
   const auto* partition =
-      found->partition(coordination::coordinator_partition(key, found->partition_count()));
+      found->partition(coordinators::coordinator_partition(key, found->partition_count()));
   if (partition == nullptr || !partition->has_leader()) return std::nullopt;
   return partition->leader;
 }

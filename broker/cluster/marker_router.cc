@@ -36,7 +36,7 @@ void MarkerRouter::write(const Marker& marker, std::vector<TopicPartition> parti
     else
       by_leader[partition->leader].push_back(std::move(name));
   }
-  const auto gathering = std::make_shared<coordination::Gathering<PartitionErrors>>(
+  const auto gathering = std::make_shared<coordinators::Gathering<PartitionErrors>>(
       std::move(unsent), by_leader.size(),
       [done = std::move(done)](PartitionErrors&& results) mutable { done(std::move(results)); });
   for (auto& [leader, names] : by_leader) {

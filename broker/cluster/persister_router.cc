@@ -19,7 +19,7 @@
 namespace barnabas::broker {
 namespace {
 
-using coordination::Answerer;
+using coordinators::Answerer;
 using protocol::ErrorCode;
 using share::PartitionState;
 using share::SharePartitionKey;

@@ -18,14 +18,14 @@ class PersisterRouter final : public share::Persister {
   void use(Peers& peers) { peers_ = &peers; }  // before the first call of the next
 
   void initialize(share::SharePartitionKey key, std::int32_t state_epoch, std::int64_t start_offset,
-                  coordination::Answerer<share::StateResult> answerer) override;
+                  coordinators::Answerer<share::StateResult> answerer) override;
   void read(share::SharePartitionKey key, std::int32_t leader_epoch,
-            coordination::Answerer<share::PartitionState> answerer) override;
+            coordinators::Answerer<share::PartitionState> answerer) override;
   void read_summary(share::SharePartitionKey key, std::int32_t leader_epoch,
-                    coordination::Answerer<share::StateSummary> answerer) override;
+                    coordinators::Answerer<share::StateSummary> answerer) override;
   void write(share::SharePartitionKey key, share::StateWrite state,
-             coordination::Answerer<share::StateResult> answerer) override;
-  void remove(share::SharePartitionKey key, coordination::Answerer<share::StateResult> answerer) override;
+             coordinators::Answerer<share::StateResult> answerer) override;
+  void remove(share::SharePartitionKey key, coordinators::Answerer<share::StateResult> answerer) override;
 
  private:
   // This broker if there are no others, -1 if there is no coordinator.
@@ -33,7 +33,7 @@ class PersisterRouter final : public share::Persister {
   // Sends a request for one partition, which `fill` completes. `take` converts its result.
   template <class Request, class Response, class Answer, class Fill, class Take>
   void ask(std::int32_t coordinator, const share::SharePartitionKey& key, Fill fill, Take take,
-           coordination::Answerer<Answer> answerer);
+           coordinators::Answerer<Answer> answerer);
 
   share::Persister& local_;
   const MetadataCache& metadata_;

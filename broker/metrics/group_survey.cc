@@ -115,7 +115,7 @@ void GroupSurvey::ask_share_offsets(const Sources& sources, const std::string& i
       id, [self = shared_from_this(), sources, id](groups::share::InitializedPartitions&& initialized) {
         using Summaries = std::vector<share::StateSummary>;
         const auto partitions = state_partitions(*sources.metadata.get(), initialized);
-        const auto gathering = std::make_shared<coordination::Gathering<Summaries>>(
+        const auto gathering = std::make_shared<coordinators::Gathering<Summaries>>(
             Summaries(partitions.size()), partitions.size(),
             [self, id, partitions, error = initialized.error](Summaries&& all) {
               self->arrived(1, 0, [&](Groups& out) {

@@ -22,7 +22,7 @@ using protocol::ErrorCode;
 
 const Logger partition_log_logger("broker.coordination.PartitionLog");
 
-void replay_control(const records::BatchView& batch, coordination::CoordinatorLogReader& reader) {
+void replay_control(const records::BatchView& batch, coordinators::CoordinatorLogReader& reader) {
   records::BatchRecords walk(batch);
   while (const auto* record = walk.next()) {
     if (const auto marker = records::parse_end_transaction(*record)) {
@@ -32,7 +32,7 @@ void replay_control(const records::BatchView& batch, coordination::CoordinatorLo
 }
 
 void replay_batch(const TopicPartition& name, const records::BatchView& batch,
-                  coordination::CoordinatorLogReader& reader) {
+                  coordinators::CoordinatorLogReader& reader) {
   if (batch.is_control()) return replay_control(batch, reader);
   const std::int64_t producer_id = batch.is_transactional() ? batch.producer_id() : records::kNoProducerId;
   records::BatchRecords walk(batch);
@@ -58,7 +58,7 @@ class OpenTransactions {
     }
   }
   // Ends the transactions that are complete according to the partition's transaction index.
-  void end_closed(const storage::Log& log, coordination::CoordinatorLogReader& reader) const {
+  void end_closed(const storage::Log& log, coordinators::CoordinatorLogReader& reader) const {
     std::vector<storage::AbortedEntry> aborted;
     for (const auto& segment : log.cleaning_view().segments)
       if (const auto entries = segment->aborted())
@@ -81,7 +81,7 @@ class OpenTransactions {
 
 Result<std::int64_t, ErrorCode> append_to(Partition& partition, ByteView batch,
                                           const storage::AppendOptions& options, std::int32_t timeout_ms,
-                                          coordination::CoordinatorLog::Committed committed) {
+                                          coordinators::CoordinatorLog::Committed committed) {
   const auto written = partition.append_own(batch, options);
   if (!written) {
     partition_log_logger.error("Appending to ", partition.name(), " failed: ", written.error().message);
@@ -102,7 +102,7 @@ PartitionManager::PartitionResult PartitionLog::led(std::int32_t partition, std:
 }
 
 Result<std::int64_t, ErrorCode> PartitionLog::append(std::int32_t partition, std::int32_t leader_epoch,
-                                                     const coordination::LogBatch& batch,
+                                                     const coordinators::LogBatch& batch,
                                                      std::int32_t timeout_ms, Committed committed) {
   const auto found = led(partition, leader_epoch);
   if (!found) return unexpected(found.error());
@@ -152,7 +152,7 @@ void PartitionLog::when_committed(std::int32_t partition, Committed committed) {
 }
 
 Result<void, ErrorCode> PartitionLog::read(std::int32_t partition,
-                                           coordination::CoordinatorLogReader& reader) {
+                                           coordinators::CoordinatorLogReader& reader) {
   const auto found = partitions_.find(topic_, partition);
   if (!found) return unexpected(found.error());
   storage::Log& log = (*found)->log();

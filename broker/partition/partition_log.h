@@ -12,7 +12,7 @@
 namespace barnabas::broker {
 
 // Thread-safe. The manager and the clock must outlive it.
-class PartitionLog final : public coordination::CoordinatorLog {
+class PartitionLog final : public coordinators::CoordinatorLog {
  public:
   static constexpr std::int32_t kLoadBufferBytes = 5 << 20;  // Kafka's default for every internal topic
 
@@ -29,7 +29,7 @@ class PartitionLog final : public coordination::CoordinatorLog {
         codec_(codec) {}
 
   Result<std::int64_t, protocol::ErrorCode> append(std::int32_t partition, std::int32_t leader_epoch,
-                                                   const coordination::LogBatch& batch,
+                                                   const coordinators::LogBatch& batch,
                                                    std::int32_t timeout_ms, Committed committed) override;
   Result<std::int64_t, protocol::ErrorCode> end_transaction(std::int32_t partition, std::int32_t leader_epoch,
                                                             const transactions::Marker& marker,
@@ -37,7 +37,7 @@ class PartitionLog final : public coordination::CoordinatorLog {
                                                             Committed committed) override;
   void when_committed(std::int32_t partition, Committed committed) override;
   Result<void, protocol::ErrorCode> read(std::int32_t partition,
-                                         coordination::CoordinatorLogReader& reader) override;
+                                         coordinators::CoordinatorLogReader& reader) override;
   std::int64_t max_batch_bytes(std::int32_t partition) const override;
   Result<void, protocol::ErrorCode> prune(std::int32_t partition, std::int64_t offset) override;
 

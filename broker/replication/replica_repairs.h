@@ -20,7 +20,8 @@
 namespace barnabas::broker {
 
 struct ReplicaDamage {
-  // The doctor of another node gets these numbers, and reads them as admin::cluster::DamagedReplica::State.
+  // The doctor of another node gets these numbers, and reads them as
+  // services::cluster::DamagedReplica::State.
   enum class State : std::uint8_t {
     kWaiting,   // for a replica that has the records, or for free space
     kCopying,   // from that replica

@@ -58,7 +58,7 @@ ShareLimits limits_of(const broker::ShareGroupConfig& config);
 // Records that are not in the page cache are first read on the pool, which then wakes the watchers.
 class HostedPartition : public std::enable_shared_from_this<HostedPartition> {
  public:
-  using Answerer = coordination::Answerer<StateResult>;
+  using Answerer = coordinators::Answerer<StateResult>;
   // Called without locks held when the persister reports a newer owner of the state. The caller must then
   // create a new object.
   using Lost = std::function<void(const HostedPartition&)>;

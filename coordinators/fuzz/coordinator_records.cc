@@ -15,7 +15,7 @@
 namespace barnabas {
 namespace {
 
-constexpr coordination::Instant kNow{1'700'000'000'000, 1'000};
+constexpr coordinators::Instant kNow{1'700'000'000'000, 1'000};
 
 class AnyTopic final : public share::ShareStatePorts {
  public:
@@ -40,11 +40,11 @@ void replay(ByteView log, Core& core) {
       }
       if (!record->key) continue;
       const auto decoded = Core::decode(*record->key, record->value);
-      coordination::Effects<typename Core::Record> none;
+      coordinators::Effects<typename Core::Record> none;
       if (decoded) core.replay(*decoded, walk.offset(), transactional ? batch.producer_id() : -1, kNow, none);
     }
   }
-  coordination::Effects<typename Core::Record> effects;
+  coordinators::Effects<typename Core::Record> effects;
   core.loaded(kNow, effects);
 }
 

@@ -31,7 +31,7 @@ bool may_follow(GroupState from, GroupState to) {
 std::uint32_t java_bucket(const std::string& name, std::size_t entries) {
   std::uint32_t capacity = 16;
   while (entries * 4 > capacity * 3ull) capacity *= 2;
-  const auto hash = static_cast<std::uint32_t>(coordination::java_hash(name));
+  const auto hash = static_cast<std::uint32_t>(coordinators::java_hash(name));
   return (hash ^ hash >> 16) & (capacity - 1);
 }
 

@@ -94,7 +94,7 @@ void ClassicProtocol::join_new(JoinCommand&& command, JoinAnswerer answerer, Cla
     return refuse(std::move(answerer), ErrorCode::kInconsistentGroupProtocol, "", effects);
   }
   std::string id = concat(command.instance_id ? *command.instance_id : command.client_id, "-",
-                          coordination::random_uuid_text(random_));
+                          coordinators::random_uuid_text(random_));
   if (command.instance_id) {
     if (const std::string* holder = group.static_member(*command.instance_id)) {
       classic_logger.info("Static member ", *command.instance_id, " rejoins group ", group.id(),
@@ -254,7 +254,7 @@ void ClassicProtocol::persist_replacement(bool can_skip_assignment, std::string 
     ClassicMember* member = current != nullptr ? current->find(new_id) : nullptr;
     if (member == nullptr) return;
     if (error != ErrorCode::kNone) {
-      return revert_replacement(old_id, new_id, before, leader, coordination::coordinator_error(error),
+      return revert_replacement(old_id, new_id, before, leader, coordinators::coordinator_error(error),
                                 *current, now, more);
     }
     JoinReply reply = current_generation(*current, new_id);
@@ -306,7 +306,7 @@ void ClassicProtocol::persist_new_group(ClassicGroup& group, Effects& effects) {
     if (error == ErrorCode::kNone || current == nullptr) return;
     classic_logger.warn("New group ", id, " could not be stored; its members have to join again.");
     for (auto& [member_id, member] : current->members()) {
-      answer_join(*current, member, {.error = coordination::coordinator_error(error)}, more);
+      answer_join(*current, member, {.error = coordinators::coordinator_error(error)}, more);
     }
     erase(*current, more);
   };
@@ -387,7 +387,7 @@ void ClassicProtocol::assigned(const std::string& group_id, std::uint64_t incarn
     return;
   }
   if (error != ErrorCode::kNone) {
-    const ErrorCode told = coordination::coordinator_error(error);
+    const ErrorCode told = coordinators::coordinator_error(error);
     reset_assignments(*group, told, now, effects);
     return rebalance_or_complete_join(
         *group, concat("the assignment could not be stored (", protocol::error_name(told), ")"), now,
@@ -482,7 +482,7 @@ void ClassicProtocol::leave(const LeaveCommand& command, Answerer<LeaveReply> an
   effects.write->done = [first = std::move(effects.write->done), answerer = std::move(answerer),
                          reply = std::move(reply)](ErrorCode error, Instant at, Effects& more) mutable {
     if (first) first(error, at, more);
-    if (error != ErrorCode::kNone) reply = {.error = coordination::coordinator_error(error)};
+    if (error != ErrorCode::kNone) reply = {.error = coordinators::coordinator_error(error)};
     more.answer(std::move(answerer), std::move(reply));
   };
 }

@@ -18,7 +18,7 @@ namespace barnabas::groups {
 
 using protocol::ErrorCode;
 
-using coordination::Instant;
+using coordinators::Instant;
 
 // --- Membership of classic groups ---
 
@@ -267,7 +267,7 @@ struct DeletedGroup {
 
 // --- Callbacks for answers ---
 
-using coordination::Answerer;
+using coordinators::Answerer;
 using JoinAnswerer = Answerer<JoinReply>;
 using SyncAnswerer = Answerer<SyncReply>;
 

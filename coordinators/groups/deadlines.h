@@ -27,7 +27,7 @@ struct DeadlineEvent {
   std::int32_t generation_id = -1;  // kSync
 };
 
-using Deadline = coordination::Deadline;
-using Deadlines = coordination::Deadlines<DeadlineEvent>;
+using Deadline = coordinators::Deadline;
+using Deadlines = coordinators::Deadlines<DeadlineEvent>;
 
 }  // namespace barnabas::groups

@@ -11,9 +11,9 @@
 
 namespace barnabas::groups {
 
-using Effects = coordination::Effects<GroupRecord>;
-using Write = coordination::Write<GroupRecord>;
-using WriteDone = coordination::WriteDone<GroupRecord>;
+using Effects = coordinators::Effects<GroupRecord>;
+using Write = coordinators::Write<GroupRecord>;
+using WriteDone = coordinators::WriteDone<GroupRecord>;
 
 // Answers once the records are committed. If they are not, the answer is only the error.
 template <class Reply>
@@ -22,7 +22,7 @@ WriteDone answer_after_write(Answerer<Reply> answerer, Reply reply) {
                                                                     Effects& more) mutable {
     if (error != ErrorCode::kNone) {
       reply = Reply();
-      reply.error = coordination::coordinator_error(error);
+      reply.error = coordinators::coordinator_error(error);
     }
     more.answer(std::move(answerer), std::move(reply));
   };

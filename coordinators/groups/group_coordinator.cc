@@ -15,8 +15,8 @@ namespace {
 using barnabas::share::Persister;
 using barnabas::share::StateResult;
 using consumer::TopicPartitions;
-using coordination::Gathering;
-using coordination::shared;
+using coordinators::Gathering;
+using coordinators::shared;
 using Results = std::vector<StateResult>;
 using Hosts = std::weak_ptr<ShardHost>;
 
@@ -47,7 +47,7 @@ Answerer<Reply> in_time(Scheduler& scheduler, Answerer<Reply> answerer) {
 }  // namespace
 
 GroupCoordinator::GroupCoordinator(const GroupSettings& settings, const Clock& clock, Random& random,
-                                   Scheduler& scheduler, coordination::CoordinatorLog& log)
+                                   Scheduler& scheduler, coordinators::CoordinatorLog& log)
     : settings_(settings),
       cluster_(std::make_shared<std::atomic<consumer::ClusterViewPtr>>(consumer::empty_cluster())),
       scheduler_(scheduler),
@@ -65,7 +65,7 @@ GroupCoordinator::GroupCoordinator(const GroupSettings& settings, const Clock& c
               }) {}
 
 std::int32_t GroupCoordinator::partition_for(std::string_view group_id) const {
-  return coordination::coordinator_partition(group_id, shards_.partition_count());
+  return coordinators::coordinator_partition(group_id, shards_.partition_count());
 }
 
 void GroupCoordinator::on_topics_deleted(const std::vector<DeletedTopic>& topics) {
@@ -111,7 +111,7 @@ void GroupCoordinator::join(JoinCommand&& command, JoinAnswerer answerer) {
   // The metadata of this member is too large for a group record. Kafka returns the same error, but only when
   // the group has its assignment, and keeps everything in memory until then.
   if (size_of(command.protocols) > log_.max_batch_bytes(partition_for(command.group_id))) {
-    return refuse(answerer, coordination::coordinator_error(ErrorCode::kRecordListTooLarge));
+    return refuse(answerer, coordinators::coordinator_error(ErrorCode::kRecordListTooLarge));
   }
   host->run([&](GroupShard& shard, Instant now,
                 Effects& effects) { shard.join(std::move(command), std::move(answerer), now, effects); },
@@ -216,7 +216,7 @@ void GroupCoordinator::fetch_offsets(FetchOffsetsCommand&& command, Answerer<Fet
   if (is_creating_topic_) return refuse(answerer, ErrorCode::kCoordinatorLoadInProgress);
   const HostPtr host = host_of(command.group_id);
   if (host == nullptr) return refuse(answerer, ErrorCode::kNotCoordinator);
-  const auto one = coordination::shared(std::move(answerer));
+  const auto one = coordinators::shared(std::move(answerer));
   host->show(
       [one, command = std::move(command)](GroupShard& shard, Instant, Effects& effects) {
         effects.answers.emplace_back(

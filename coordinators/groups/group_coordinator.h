@@ -26,7 +26,7 @@ namespace barnabas::groups {
 class GroupCoordinator {
  public:
   GroupCoordinator(const GroupSettings& settings, const Clock& clock, Random& random, Scheduler& scheduler,
-                   coordination::CoordinatorLog& log);
+                   coordinators::CoordinatorLog& log);
   GroupCoordinator(const GroupCoordinator&) = delete;
   GroupCoordinator& operator=(const GroupCoordinator&) = delete;
   ~GroupCoordinator() { regexes_->stop(); }
@@ -133,7 +133,7 @@ class GroupCoordinator {
   // Shared with the shards.
   const std::shared_ptr<std::atomic<consumer::ClusterViewPtr>> cluster_;
   Scheduler& scheduler_;
-  const coordination::CoordinatorLog& log_;
+  const coordinators::CoordinatorLog& log_;
   const std::shared_ptr<RegexResolver> regexes_;
   std::atomic<bool> is_creating_topic_ = false;
   ShardTable shards_;

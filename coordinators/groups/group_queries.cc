@@ -20,7 +20,7 @@ std::vector<GroupListing> GroupQueries::list(const GroupFilter& filter) const {
   const auto add = [&](const std::string& id, std::string protocol_type, std::string_view state,
                        std::string_view type) {
     // Kafka's coordinator calls this state not_ready, so clients may filter by either name.
-    const bool is_state = passes(filter.states, coordination::folded(state)) ||
+    const bool is_state = passes(filter.states, coordinators::folded(state)) ||
                           (state == "NotReady" && passes(filter.states, "not_ready"));
     if (!is_state || !passes(filter.types, type)) return;
     out.push_back({id, std::move(protocol_type), std::string(state), std::string(type)});

@@ -7,9 +7,9 @@
 namespace barnabas::groups {
 namespace {
 
-using coordination::decode_message;
-using coordination::decode_value;
-using coordination::encode_message;
+using coordinators::decode_message;
+using coordinators::decode_value;
+using coordinators::encode_message;
 
 // Key types of __consumer_offsets.
 constexpr std::int16_t kLegacyOffsetCommit = 0;

@@ -66,7 +66,7 @@ void add_tombstones(const Group& group, std::vector<GroupRecord>& records) {
   for (auto& record : tombstones) records.emplace_back(std::move(record));
 }
 
-using coordination::EncodedRecord;
+using coordinators::EncodedRecord;
 // Requires a record that this coordinator writes: OffsetRecord, GroupMetadataRecord, or one of a consumer,
 // share or streams group.
 EncodedRecord encode_record(const GroupRecord& record);

@@ -285,7 +285,7 @@ void GroupShard::make_way(JoinCommand&& command, JoinAnswerer answerer, const co
                      ErrorCode error, Instant then, Effects& more) mutable {
                    if (error != ErrorCode::kNone) {
                      return more.answer(std::move(answerer),
-                                        JoinReply{.error = coordination::coordinator_error(error)});
+                                        JoinReply{.error = coordinators::coordinator_error(error)});
                    }
                    classic_.join(std::move(command), std::move(answerer), then, more);
                  });
@@ -301,7 +301,7 @@ void GroupShard::join_consumer_group(const JoinCommand& command, JoinAnswerer an
                   reply = std::move(reply)](ErrorCode error, Instant then, Effects& more) mutable {
                    if (error != ErrorCode::kNone) {
                      return more.answer(std::move(answerer),
-                                        JoinReply{.error = coordination::coordinator_error(error)});
+                                        JoinReply{.error = coordinators::coordinator_error(error)});
                    }
                    joined_consumer_group(group_id, std::move(answerer), std::move(reply), then, more);
                  });
@@ -396,7 +396,7 @@ void GroupShard::make_way(JoinCommand&& command, JoinAnswerer answerer, const st
   write.done = [this, command = std::move(command), answerer = std::move(answerer)](
                    ErrorCode error, Instant then, Effects& more) mutable {
     if (error != ErrorCode::kNone) {
-      return more.answer(std::move(answerer), JoinReply{.error = coordination::coordinator_error(error)});
+      return more.answer(std::move(answerer), JoinReply{.error = coordinators::coordinator_error(error)});
     }
     classic_.join(std::move(command), std::move(answerer), then, more);
   };
@@ -437,7 +437,7 @@ void GroupShard::delete_groups(const std::vector<std::string>& group_ids,
   effects.write->done = [answerer = std::move(answerer), results = std::move(results)](
                             ErrorCode error, Instant, Effects& more) mutable {
     if (error != ErrorCode::kNone) {
-      for (DeletedGroup& result : results) result.error = coordination::coordinator_error(error);
+      for (DeletedGroup& result : results) result.error = coordinators::coordinator_error(error);
     }
     more.answer(std::move(answerer), std::move(results));
   };

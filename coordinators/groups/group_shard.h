@@ -35,7 +35,7 @@ class GroupShard {
   static std::optional<GroupRecord> decode(ByteView key, std::optional<ByteView> value) {
     return decode_record(key, value);
   }
-  static coordination::EncodedRecord encode(const GroupRecord& record) { return encode_record(record); }
+  static coordinators::EncodedRecord encode(const GroupRecord& record) { return encode_record(record); }
 
   // Finds the topics that match a consumer group's regular expressions and passes them to resolved(). This is
   // slow, so it is called outside the lock.

@@ -117,7 +117,7 @@ void OffsetRules::commit_in_transaction(TransactionalCommitCommand&& command, An
   write.guard = command.guard;
   write.done = [answerer = std::move(answerer), reply = std::move(reply)](ErrorCode error, Instant,
                                                                           Effects& more) mutable {
-    if (error != ErrorCode::kNone) reply = {.error = coordination::coordinator_error(error)};
+    if (error != ErrorCode::kNone) reply = {.error = coordinators::coordinator_error(error)};
     more.answer(std::move(answerer), std::move(reply));
   };
 }
@@ -134,7 +134,7 @@ void OffsetRules::commit_topic(const CommitCommand& command, CommitTopic& topic,
       result.partitions.push_back({partition.index, ErrorCode::kUnknownTopicId});
       continue;
     }
-    const std::size_t units = partition.metadata ? coordination::utf16_length(*partition.metadata) : 0;
+    const std::size_t units = partition.metadata ? coordinators::utf16_length(*partition.metadata) : 0;
     if (units > static_cast<std::size_t>(settings_.offset_metadata_max_units)) {
       result.partitions.push_back({partition.index, ErrorCode::kOffsetMetadataTooLarge});
       continue;

@@ -2,4 +2,4 @@
 
 #include "coordinators/runtime/shard_host_impl.h"
 
-template class barnabas::coordination::ShardHost<barnabas::groups::GroupShard>;
+template class barnabas::coordinators::ShardHost<barnabas::groups::GroupShard>;

@@ -6,9 +6,9 @@
 
 namespace barnabas::groups {
 
-using ShardHost = coordination::ShardHost<GroupShard>;
-using ShardTable = coordination::ShardTable<GroupShard>;
+using ShardHost = coordinators::ShardHost<GroupShard>;
+using ShardTable = coordinators::ShardTable<GroupShard>;
 
 }  // namespace barnabas::groups
 
-extern template class barnabas::coordination::ShardHost<barnabas::groups::GroupShard>;
+extern template class barnabas::coordinators::ShardHost<barnabas::groups::GroupShard>;

@@ -44,7 +44,7 @@ void ShareRequests::write_share(share::Records&& records, Answerer<ErrorCode> an
   if (records.empty()) return effects.answer(std::move(answerer), ErrorCode(ErrorCode::kNone));
   write_share(std::move(records), effects).done = [answerer = std::move(answerer)](ErrorCode error, Instant,
                                                                                    Effects& more) mutable {
-    more.answer(std::move(answerer), coordination::coordinator_error(error));
+    more.answer(std::move(answerer), coordinators::coordinator_error(error));
   };
 }
 
@@ -62,7 +62,7 @@ void ShareRequests::heartbeat(const share::HeartbeatCommand& command,
                                                    outcome = std::move(outcome)](ErrorCode error, Instant,
                                                                                  Effects& more) mutable {
     if (error != ErrorCode::kNone) {
-      outcome = share::HeartbeatOutcome(share::HeartbeatReply(coordination::coordinator_error(error), ""));
+      outcome = share::HeartbeatOutcome(share::HeartbeatReply(coordinators::coordinator_error(error), ""));
     }
     more.answer(std::move(answerer), std::move(outcome));
   };

@@ -8,7 +8,7 @@
 
 #include "common/clock.h"
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 
 // One point in time on both clocks: wall time is stored in records, monotonic time is used for deadlines.
 struct Instant {
@@ -32,4 +32,4 @@ std::shared_ptr<Answerer<Answer>> shared(Answerer<Answer> answerer) {
   return std::make_shared<Answerer<Answer>>(std::move(answerer));
 }
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

@@ -12,7 +12,7 @@
 #include "protocol/error_code.h"
 #include "storage/log/producer_state.h"
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 
 // No value: a tombstone.
 struct EncodedRecord {
@@ -73,4 +73,4 @@ class CoordinatorLog {
   virtual Result<void, protocol::ErrorCode> prune(std::int32_t partition, std::int64_t offset) = 0;
 };
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 
 template <class Event>
 class Deadlines;
@@ -150,4 +150,4 @@ class Deadlines {
   std::uint64_t last_id_ = 0;
 };
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

@@ -16,7 +16,7 @@
 #include "protocol/error_code.h"
 #include "storage/log/producer_state.h"
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 
 template <class Record>
 struct Write;
@@ -64,4 +64,4 @@ struct Write {
   WriteDone<Record> done;
 };
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

@@ -7,7 +7,7 @@
 #include "common/mutex.h"
 #include "coordinators/runtime/answerer.h"
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 
 // Thread-safe; shared by the callbacks that deliver the parts. Responds after the last part, or at once if
 // `missing` is 0.
@@ -37,4 +37,4 @@ class Gathering {
   Answerer<Parts> answerer_;
 };
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

@@ -6,7 +6,7 @@
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 namespace {
 
 constexpr std::uint32_t kReplacement = 0xFFFD;
@@ -77,4 +77,4 @@ std::string folded(std::string_view text) {
   return lower_case(trim(text));
 }
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

@@ -8,7 +8,7 @@
 
 #include "common/random.h"
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 
 // Java's String.hashCode of UTF-8 text; malformed bytes count as U+FFFD.
 std::int32_t java_hash(std::string_view utf8);
@@ -24,4 +24,4 @@ std::string random_uuid_text(Random& random);
 // Trims the text and converts ASCII letters to lower case, for comparisons in filters.
 std::string folded(std::string_view text);
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

@@ -3,7 +3,7 @@
 
 #include "protocol/error_code.h"
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 
 // Clients do not know the coordinator's partition, so its errors become coordinator errors. Kafka's mapping.
 inline protocol::ErrorCode coordinator_error(protocol::ErrorCode log_error) {
@@ -31,4 +31,4 @@ inline protocol::ErrorCode coordinator_error(protocol::ErrorCode log_error) {
   }
 }
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

@@ -8,7 +8,7 @@
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 
 template <class Message>
 Buffer encode_message(std::int16_t type_or_version, const Message& message, std::int16_t version) {
@@ -35,4 +35,4 @@ bool decode_value(ByteView bytes, Message& message) {
   return decode_message(bytes, message, version);
 }
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

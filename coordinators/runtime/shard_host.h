@@ -22,7 +22,7 @@
 #include "coordinators/runtime/coordinator_log.h"
 #include "coordinators/runtime/effects.h"
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 
 // Shared by all hosts of a coordinator. The references must outlive the hosts' last timer and append.
 struct HostEnvironment {
@@ -184,4 +184,4 @@ class ShardHost : public std::enable_shared_from_this<ShardHost<C>> {
   std::uint64_t timer_token_ GUARDED_BY(mutex_) = 0;
 };
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

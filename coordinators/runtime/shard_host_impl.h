@@ -9,7 +9,7 @@
 #include "coordinators/runtime/shard_host.h"
 #include "coordinators/runtime/shard_host_reads.h"
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 namespace host_detail {
 
 inline const Logger host_logger("broker.coordination.ShardHost");
@@ -436,4 +436,4 @@ void ShardHost<C>::send(Outbox& outbox) {
   outbox.clear();
 }
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

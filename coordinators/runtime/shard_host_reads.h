@@ -4,7 +4,7 @@
 #include "coordinators/runtime/log_errors.h"
 #include "coordinators/runtime/shard_host.h"
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 
 template <Core C>
 void ShardHost<C>::read(Query query, Failed failed) {
@@ -119,4 +119,4 @@ void ShardHost<C>::serve_late_reads() {
   send(outbox);
 }
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

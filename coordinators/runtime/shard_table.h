@@ -13,7 +13,7 @@
 #include "common/mutex.h"
 #include "coordinators/runtime/shard_host.h"
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 
 // Thread-safe.
 template <Core C>
@@ -95,4 +95,4 @@ class ShardTable {
   bool shut_down_ GUARDED_BY(mutex_) = false;
 };
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

@@ -31,7 +31,7 @@ void set_result(Answer& answer, StateResult result) {
 template <class Answer>
 Answer failed(std::string_view failure, ErrorCode log_error) {
   Answer answer;
-  set_result(answer, {coordination::coordinator_error(log_error),
+  set_result(answer, {coordinators::coordinator_error(log_error),
                       concat(failure, ": ", protocol::error_message(log_error))});
   return answer;
 }
@@ -39,7 +39,7 @@ Answer failed(std::string_view failure, ErrorCode log_error) {
 }  // namespace
 
 ShareStateCoordinator::ShareStateCoordinator(const ShareStateSettings& settings, const Clock& clock,
-                                             Scheduler& scheduler, coordination::CoordinatorLog& log)
+                                             Scheduler& scheduler, coordinators::CoordinatorLog& log)
     : clock_(clock),
       log_(log),
       image_(std::make_shared<const controller::MetadataImage>()),
@@ -55,7 +55,7 @@ void ShareStateCoordinator::set_partition_count(std::int32_t count) {
 }
 
 std::int32_t ShareStateCoordinator::partition_for(const SharePartitionKey& key) const {
-  return coordination::coordinator_partition(key_text(key), shards_.partition_count());
+  return coordinators::coordinator_partition(key_text(key), shards_.partition_count());
 }
 
 void ShareStateCoordinator::on_topic_deleted() {
@@ -70,7 +70,7 @@ void ShareStateCoordinator::ask(const SharePartitionKey& key, std::string_view f
                                 Answerer<Answer> answerer, Decide decide) {
   const auto host = shards_.host(partition_for(key));
   if (host == nullptr) return answerer(failed<Answer>(failure, ErrorCode::kNotCoordinator));
-  const auto one = coordination::shared(std::move(answerer));
+  const auto one = coordinators::shared(std::move(answerer));
   const auto refuse = [one, failure](ErrorCode error) { (*one)(failed<Answer>(failure, error)); };
   host->run(
       [host, one, refuse, failure, decide = std::move(decide)](ShareStateShard& shard, Instant now,
@@ -118,7 +118,7 @@ void ShareStateCoordinator::read(SharePartitionKey key, std::int32_t leader_epoc
 
 void ShareStateCoordinator::read_summary(SharePartitionKey key, std::int32_t,
                                          Answerer<StateSummary> answerer) {
-  const auto one = coordination::shared(std::move(answerer));
+  const auto one = coordinators::shared(std::move(answerer));
   const auto refuse = [one](ErrorCode error) {
     (*one)(failed<StateSummary>("Unable to read share group state summary", error));
   };

@@ -33,7 +33,7 @@ struct ShareStateCounts {
 class ShareStateCoordinator final : public Persister, private ShareStatePorts {
  public:
   ShareStateCoordinator(const ShareStateSettings& settings, const Clock& clock, Scheduler& scheduler,
-                        coordination::CoordinatorLog& log);
+                        coordinators::CoordinatorLog& log);
   ShareStateCoordinator(const ShareStateCoordinator&) = delete;
   ShareStateCoordinator& operator=(const ShareStateCoordinator&) = delete;
 
@@ -79,7 +79,7 @@ class ShareStateCoordinator final : public Persister, private ShareStatePorts {
   void prune(std::int32_t shard) override;
 
   const Clock& clock_;
-  coordination::CoordinatorLog& log_;
+  coordinators::CoordinatorLog& log_;
   std::atomic<std::shared_ptr<const controller::MetadataImage>> image_;
   std::atomic<bool> topic_exists_{false};
   ShareStateCounts counts_;

@@ -6,8 +6,8 @@
 
 namespace barnabas::share {
 
-using ShareStateShards = coordination::ShardTable<ShareStateShard>;
+using ShareStateShards = coordinators::ShardTable<ShareStateShard>;
 
 }  // namespace barnabas::share
 
-extern template class barnabas::coordination::ShardHost<barnabas::share::ShareStateShard>;
+extern template class barnabas::coordinators::ShardHost<barnabas::share::ShareStateShard>;

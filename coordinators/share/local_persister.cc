@@ -6,7 +6,7 @@
 namespace barnabas::share {
 namespace {
 
-using coordination::Answerer;
+using coordinators::Answerer;
 using protocol::ErrorCode;
 
 // Pauses of 10, 20, 40 ... 500 ms, about five seconds in total.

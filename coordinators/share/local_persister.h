@@ -30,20 +30,20 @@ class LocalPersister final : public Persister {
   void shut_down() { shut_down_ = true; }
 
   void initialize(SharePartitionKey key, std::int32_t state_epoch, std::int64_t start_offset,
-                  coordination::Answerer<StateResult> answerer) override;
+                  coordinators::Answerer<StateResult> answerer) override;
   void read(SharePartitionKey key, std::int32_t leader_epoch,
-            coordination::Answerer<PartitionState> answerer) override;
+            coordinators::Answerer<PartitionState> answerer) override;
   void read_summary(SharePartitionKey key, std::int32_t leader_epoch,
-                    coordination::Answerer<StateSummary> answerer) override;
-  void write(SharePartitionKey key, StateWrite state, coordination::Answerer<StateResult> answerer) override;
-  void remove(SharePartitionKey key, coordination::Answerer<StateResult> answerer) override;
+                    coordinators::Answerer<StateSummary> answerer) override;
+  void write(SharePartitionKey key, StateWrite state, coordinators::Answerer<StateResult> answerer) override;
+  void remove(SharePartitionKey key, coordinators::Answerer<StateResult> answerer) override;
 
  private:
   template <class Answer>
   struct Question;
   template <class Answer>
-  void begin(std::function<void(coordination::Answerer<Answer>)> ask,
-             coordination::Answerer<Answer> answerer);
+  void begin(std::function<void(coordinators::Answerer<Answer>)> ask,
+             coordinators::Answerer<Answer> answerer);
   template <class Answer>
   void attempt(std::shared_ptr<Question<Answer>> question);
   template <class Answer>

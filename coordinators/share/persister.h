@@ -78,15 +78,15 @@ class Persister {
  public:
   virtual ~Persister() = default;
   virtual void initialize(SharePartitionKey key, std::int32_t state_epoch, std::int64_t start_offset,
-                          coordination::Answerer<StateResult> answerer) = 0;
+                          coordinators::Answerer<StateResult> answerer) = 0;
   // Also records the reader's leader epoch, which fences writers with older epochs.
   virtual void read(SharePartitionKey key, std::int32_t leader_epoch,
-                    coordination::Answerer<PartitionState> answerer) = 0;
+                    coordinators::Answerer<PartitionState> answerer) = 0;
   virtual void read_summary(SharePartitionKey key, std::int32_t leader_epoch,
-                            coordination::Answerer<StateSummary> answerer) = 0;
+                            coordinators::Answerer<StateSummary> answerer) = 0;
   virtual void write(SharePartitionKey key, StateWrite state,
-                     coordination::Answerer<StateResult> answerer) = 0;
-  virtual void remove(SharePartitionKey key, coordination::Answerer<StateResult> answerer) = 0;
+                     coordinators::Answerer<StateResult> answerer) = 0;
+  virtual void remove(SharePartitionKey key, coordinators::Answerer<StateResult> answerer) = 0;
 };
 
 }  // namespace barnabas::share

@@ -10,9 +10,9 @@
 namespace barnabas::share {
 namespace {
 
-using coordination::decode_message;
-using coordination::decode_value;
-using coordination::encode_message;
+using coordinators::decode_message;
+using coordinators::decode_value;
+using coordinators::encode_message;
 using protocol::ShareSnapshotKey;
 using protocol::ShareSnapshotValue;
 using protocol::ShareUpdateKey;
@@ -107,8 +107,8 @@ std::optional<ShareStateRecord> decode_update(ByteView key, std::optional<ByteVi
 
 }  // namespace
 
-coordination::EncodedRecord encode_record(const ShareStateRecord& record) {
-  coordination::EncodedRecord out;
+coordinators::EncodedRecord encode_record(const ShareStateRecord& record) {
+  coordinators::EncodedRecord out;
   if (const auto* update = std::get_if<ShareUpdate>(&record.value)) {
     out.key = encode_key<ShareUpdateKey>(record.key);
     out.value = encode_message(kVersion, message_of(*update), kVersion);

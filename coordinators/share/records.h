@@ -43,7 +43,7 @@ struct ShareStateRecord {
   bool operator==(const ShareStateRecord&) const = default;
 };
 
-coordination::EncodedRecord encode_record(const ShareStateRecord& record);
+coordinators::EncodedRecord encode_record(const ShareStateRecord& record);
 // nullopt if the bytes are malformed or of an unknown type.
 std::optional<ShareStateRecord> decode_record(ByteView key, std::optional<ByteView> value);
 

@@ -17,8 +17,8 @@
 
 namespace barnabas::share {
 
-using coordination::Answerer;
-using coordination::Instant;
+using coordinators::Answerer;
+using coordinators::Instant;
 
 // What the shards need from their environment. Thread-safe.
 class ShareStatePorts {
@@ -44,11 +44,11 @@ struct Decision {
 class ShareStateShard {
  public:
   using Record = ShareStateRecord;
-  using Effects = coordination::Effects<Record>;
+  using Effects = coordinators::Effects<Record>;
   static std::optional<Record> decode(ByteView key, std::optional<ByteView> value) {
     return decode_record(key, value);
   }
-  static coordination::EncodedRecord encode(const Record& record) { return encode_record(record); }
+  static coordinators::EncodedRecord encode(const Record& record) { return encode_record(record); }
 
   ShareStateShard(const ShareStateSettings& settings, ShareStatePorts& ports, std::int32_t shard)
       : settings_(settings), ports_(ports), shard_(shard) {}
@@ -113,9 +113,9 @@ class ShareStateShard {
   std::unordered_map<SharePartitionKey, SharePartition, SharePartitionKeyHash> partitions_;
   std::int64_t last_tombstone_ = -1;  // log offset
   std::int64_t taken_redundant_ = 0;
-  coordination::Deadlines<Job> deadlines_;
-  coordination::Deadline cold_;
-  coordination::Deadline prune_;
+  coordinators::Deadlines<Job> deadlines_;
+  coordinators::Deadline cold_;
+  coordinators::Deadline prune_;
 };
 
 }  // namespace barnabas::share

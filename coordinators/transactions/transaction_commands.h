@@ -17,8 +17,8 @@
 
 namespace barnabas::transactions {
 
-using coordination::Answerer;
-using coordination::Instant;
+using coordinators::Answerer;
+using coordinators::Instant;
 using protocol::ErrorCode;
 
 struct ProducerIdentity {

@@ -12,8 +12,8 @@
 namespace barnabas::transactions {
 namespace {
 
-using coordination::Gathering;
-using coordination::shared;
+using coordinators::Gathering;
+using coordinators::shared;
 
 const Logger txn_logger("kafka.coordinator.transaction.TransactionCoordinator");
 const Logger lost_records_logger("kafka.coordinator.transaction.TransactionStateManager");
@@ -37,7 +37,7 @@ void prove_leadership(const std::weak_ptr<TransactionHost>& weak, Answerer<Error
         write.records.emplace_back();
         write.done = [then = std::move(then)](ErrorCode error, Instant,
                                               TransactionShard::Effects& more) mutable {
-          more.answer(std::move(then), coordination::coordinator_error(error));
+          more.answer(std::move(then), coordinators::coordinator_error(error));
         };
       },
       [&then](ErrorCode error) { then(std::move(error)); });
@@ -62,7 +62,7 @@ TransactionCoordinator::TransactionCoordinator(const TransactionSettings& settin
               }) {}
 
 std::int32_t TransactionCoordinator::partition_for(std::string_view transactional_id) const {
-  return coordination::coordinator_partition(transactional_id, shards_.partition_count());
+  return coordinators::coordinator_partition(transactional_id, shards_.partition_count());
 }
 
 template <class Command>
@@ -153,7 +153,7 @@ void TransactionCoordinator::verify(AddPartitionsCommand command, Answerer<Parti
   if (host == nullptr) {
     return answerer(for_all(std::move(command.partitions), ErrorCode::kNotCoordinator));
   }
-  const auto one = coordination::shared(std::move(answerer));
+  const auto one = coordinators::shared(std::move(answerer));
   auto proven = [weak = std::weak_ptr(host), one](PartitionResults&& results) {
     const auto is_refused = [](const auto& result) {
       return result.second != ErrorCode::kNone && is_final(result.second);

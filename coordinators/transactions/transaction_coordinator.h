@@ -26,7 +26,7 @@ namespace barnabas::transactions {
 struct TransactionEnvironment {
   const Clock& clock;
   Scheduler& scheduler;
-  coordination::CoordinatorLog& log;
+  coordinators::CoordinatorLog& log;
   ProducerIds& producer_ids;
   MarkerSink& markers;
 };

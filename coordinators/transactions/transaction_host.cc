@@ -2,4 +2,4 @@
 
 #include "coordinators/runtime/shard_host_impl.h"
 
-template class barnabas::coordination::ShardHost<barnabas::transactions::TransactionShard>;
+template class barnabas::coordinators::ShardHost<barnabas::transactions::TransactionShard>;

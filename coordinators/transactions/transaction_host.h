@@ -6,9 +6,9 @@
 
 namespace barnabas::transactions {
 
-using TransactionHost = coordination::ShardHost<TransactionShard>;
-using TransactionShards = coordination::ShardTable<TransactionShard>;
+using TransactionHost = coordinators::ShardHost<TransactionShard>;
+using TransactionShards = coordinators::ShardTable<TransactionShard>;
 
 }  // namespace barnabas::transactions
 
-extern template class barnabas::coordination::ShardHost<barnabas::transactions::TransactionShard>;
+extern template class barnabas::coordinators::ShardHost<barnabas::transactions::TransactionShard>;

@@ -48,7 +48,7 @@ TransactionLogValue value_of(const TransactionMetadata& metadata, std::int16_t v
 
 std::optional<TransactionMetadata> metadata_of(ByteView bytes) {
   TransactionLogValue value;
-  if (!coordination::decode_value(bytes, value)) return std::nullopt;
+  if (!coordinators::decode_value(bytes, value)) return std::nullopt;
   if (value.transaction_status < 0 ||
       value.transaction_status > static_cast<std::int8_t>(TransactionState::kCompleteAbort)) {
     return std::nullopt;
@@ -76,14 +76,14 @@ std::optional<TransactionMetadata> metadata_of(ByteView bytes) {
 
 }  // namespace
 
-coordination::EncodedRecord encode_record(const TransactionRecord& record) {
-  coordination::EncodedRecord out;
+coordinators::EncodedRecord encode_record(const TransactionRecord& record) {
+  coordinators::EncodedRecord out;
   TransactionLogKey key;
   key.transactional_id = record.transactional_id;
-  out.key = coordination::encode_message(kTransactionKey, key, kKeyVersion);
+  out.key = coordinators::encode_message(kTransactionKey, key, kKeyVersion);
   if (record.value) {
     const std::int16_t version = record.value_version;
-    out.value = coordination::encode_message(version, value_of(*record.value, version), version);
+    out.value = coordinators::encode_message(version, value_of(*record.value, version), version);
   }
   return out;
 }
@@ -91,7 +91,7 @@ coordination::EncodedRecord encode_record(const TransactionRecord& record) {
 std::optional<TransactionRecord> decode_record(ByteView key, std::optional<ByteView> value) {
   if (key.size() < 2 || load_be<std::int16_t>(key.data()) != kTransactionKey) return std::nullopt;
   TransactionLogKey name;
-  if (!coordination::decode_message(key, name, kKeyVersion)) return std::nullopt;
+  if (!coordinators::decode_message(key, name, kKeyVersion)) return std::nullopt;
   TransactionRecord record;
   record.transactional_id = std::move(name.transactional_id);
   if (!value) return record;

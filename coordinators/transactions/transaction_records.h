@@ -20,7 +20,7 @@ struct TransactionRecord {
   std::int16_t value_version = 1;
 };
 
-coordination::EncodedRecord encode_record(const TransactionRecord& record);
+coordinators::EncodedRecord encode_record(const TransactionRecord& record);
 // nullopt if the bytes are malformed, have an unknown type or version, or contain an invalid state, producer
 // id or epoch.
 std::optional<TransactionRecord> decode_record(ByteView key, std::optional<ByteView> value);

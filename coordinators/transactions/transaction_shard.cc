@@ -50,7 +50,7 @@ void TransactionShard::put(const std::string& transactional_id, TransactionMetad
   write.done = [this, transactional_id, then = std::move(then)](ErrorCode error, Instant now,
                                                                 Effects& more) mutable {
     pending_.erase(transactional_id);
-    then(coordination::coordinator_error(error), now, more);
+    then(coordinators::coordinator_error(error), now, more);
   };
 }
 
@@ -309,13 +309,13 @@ PartitionResults TransactionShard::verify(const AddPartitionsCommand& command) c
 namespace {
 
 Asked answer(Answerer<ProducerReply>& answerer, const ProducerReply& reply,
-             coordination::Effects<TransactionRecord>& effects) {
+             coordinators::Effects<TransactionRecord>& effects) {
   effects.answer(std::move(answerer), ProducerReply(reply));
   return Asked::kAnswered;
 }
 
 Asked refuse(Answerer<ProducerReply>& answerer, ErrorCode error,
-             coordination::Effects<TransactionRecord>& effects) {
+             coordinators::Effects<TransactionRecord>& effects) {
   return answer(answerer, {.error = error}, effects);
 }
 

@@ -64,11 +64,11 @@ struct TransactionCounts {
 class TransactionShard {
  public:
   using Record = TransactionRecord;
-  using Effects = coordination::Effects<Record>;
+  using Effects = coordinators::Effects<Record>;
   static std::optional<Record> decode(ByteView key, std::optional<ByteView> value) {
     return decode_record(key, value);
   }
-  static coordination::EncodedRecord encode(const Record& record) { return encode_record(record); }
+  static coordinators::EncodedRecord encode(const Record& record) { return encode_record(record); }
 
   // `version` is the cluster's transaction.version, which may change at any time.
   TransactionShard(const TransactionSettings& settings, const std::atomic<std::int16_t>& version,
@@ -148,7 +148,7 @@ class TransactionShard {
     bool sending = false;                       // markers are being written
     bool fenced = false;  // a partition has seen a later coordinator epoch: stop sending
     std::int32_t attempts = 0;
-    coordination::Deadline deadline = {};
+    coordinators::Deadline deadline = {};
   };
   using Transactions = TextMap<Transaction>;
   // Called when the record is committed, or has failed with a coordinator error.
@@ -199,10 +199,10 @@ class TransactionShard {
   std::int32_t coordinator_epoch_ = -1;
   Transactions transactions_;
   std::unordered_set<std::string> pending_;  // ids with an uncommitted record
-  coordination::Deadlines<DeadlineEvent> deadlines_;
-  coordination::Deadline timeouts_;
-  coordination::Deadline expiry_;
-  coordination::Deadline forgotten_;
+  coordinators::Deadlines<DeadlineEvent> deadlines_;
+  coordinators::Deadline timeouts_;
+  coordinators::Deadline expiry_;
+  coordinators::Deadline forgotten_;
   bool timeouts_awaited_ = false;
   bool expiry_awaited_ = false;
   bool looks_for_forgotten_ = false;  // periodically looks for open transactions that no shard knows

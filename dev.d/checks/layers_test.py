@@ -8,6 +8,7 @@ allowed to use. Rows with two parts apply to the inner folders of one folder; te
 If such a row allows whole folders, the inner folder is a layer of its own.
 Headers that take seconds to compile must not reach a folder through the headers of another one.
 Among the clients of a cluster, each kind of request is built in one place.
+Namespaces follow folders.
 """
 import re
 import sys
@@ -19,6 +20,11 @@ HEAVY = re.compile(r"^(regex|iostream|nlohmann/json\.hpp|boost/beast(/|\.hpp).*)
 CLIENTS = ("client/", "services/", "tools/", "apps/", "proxy/http/", "node/seed/", "node/test_controls/")
 # A variable, a temporary, an alias or a template argument, but no reference, constant or returned value.
 NEW_REQUEST = re.compile(r"protocol::(\w+Request)(?: \w+[;{]|[;({>])")
+NAMESPACE = re.compile(r"^namespace barnabas::([\w:]+) \{", re.MULTILINE)
+FORWARD_DECLARATIONS = re.compile(r"namespace [\w:]+ \{\n((class|struct|enum) .*;\n|namespace \w+ \{\n)+\}")
+TEST_FOLDERS = {"tests", "fuzz", "schemas-check", "compat-tests"}
+# These parts of a subject lie elsewhere, because they have another place in the table of layers.
+OUTSIDE_THEIR_FOLDER = {"share": "coordinators/delivery/", "transactions": "coordinators/runtime/marker_sink"}
 
 
 def read_layers(text):
@@ -82,6 +88,20 @@ def check_neighbours(name, text, layers):
     return problems
 
 
+def check_namespaces(name, text):
+    """Returns the namespaces of a file that its path does not name."""
+    path = Path(name).with_suffix("").parts
+    if TEST_FOLDERS & set(path):
+        return []
+    problems = []
+    for namespace in NAMESPACE.findall(FORWARD_DECLARATIONS.sub("", text)):
+        remaining = iter(path)  # the order counts
+        is_named = all(part in remaining for part in namespace.split("::"))
+        if not is_named and not name.startswith(OUTSIDE_THEIR_FOLDER.get(namespace, ())):
+            problems.append(f"{name}: the namespace {namespace} does not follow the path")
+    return problems
+
+
 def includes(text):
     """Returns the names that a file includes, both of the project and of libraries."""
     return [match[1] or match[2] for match in map(INCLUDE.match, text.splitlines()) if match]
@@ -134,6 +154,7 @@ def main(root):
                 name, text = str(path.relative_to(root)), path.read_text()
                 files[name] = text
                 problems += check_file(name, text, layers) + check_neighbours(name, text, layers)
+                problems += check_namespaces(name, text)
     problems += check_heavy(files) + check_requests(files)
     print("\n".join(problems))
     print(f"{len(files)} files read, {len(problems)} breaches")

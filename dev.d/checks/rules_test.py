@@ -26,6 +26,14 @@ class Layers(unittest.TestCase):
         self.assertIn("records/view.cc:2: records may not include storage",
                       self.check("records/view.cc", '\n#include "storage/log.h"\n')[0])
 
+    def test_namespaces_follow_the_path(self):
+        def check(namespace, body="void f();"):
+            text = f"namespace barnabas::{namespace} {{\n{body}\n}}\n"
+            return layers_test.check_namespaces("services/admin/scan/lines.h", text)
+
+        self.assertEqual(check("services") + check("services::scan") + check("client", "class Cluster;"), [])
+        self.assertEqual(len(check("client") + check("services::rest") + check("scan::services")), 3)
+
     def test_neighbour_is_refused(self):
         self.assertEqual(len(self.check("admin/server.cc", '  # include "storage/log.h"\n')), 1)
 

@@ -19,44 +19,44 @@
 namespace barnabas::node {
 namespace {
 
-using admin::ClusterError;
-using admin::Outcome;
-using admin::Requester;
-using admin::cluster::is;
-using admin::cluster::refuse;
 using protocol::ErrorCode;
+using services::ClusterError;
+using services::Outcome;
+using services::Requester;
+using services::cluster::is;
+using services::cluster::refuse;
 using Step = Outcome<void>;
 
 const Logger seed_logger("apps.Seed");
 
 constexpr std::chrono::seconds kLongestWait{30};
 
-Step create_or_extend(Requester& requester, const admin::NewTopic& topic) {
-  const auto found = admin::cluster::find_topics(requester, {topic.name});
+Step create_or_extend(Requester& requester, const services::NewTopic& topic) {
+  const auto found = services::cluster::find_topics(requester, {topic.name});
   if (!found) return unexpected(found.error());
   if (found->empty()) {
-    const auto created = admin::cluster::create_topic(requester, topic);
+    const auto created = services::cluster::create_topic(requester, topic);
     return created ? Step() : unexpected(created.error());
   }
   if (topic.partitions_count.value_or(0) > std::ssize(found->front().partitions))
-    if (Step added = admin::cluster::create_partitions(requester, topic.name, *topic.partitions_count);
+    if (Step added = services::cluster::create_partitions(requester, topic.name, *topic.partitions_count);
         !added)
       return added;
   // Unchanged settings need no controller.
-  const admin::ConfigResource resource{admin::ConfigType::kTopic, topic.name};
-  const auto configs = admin::cluster::configs_of(requester, resource);
+  const services::ConfigResource resource{services::ConfigType::kTopic, topic.name};
+  const auto configs = services::cluster::configs_of(requester, resource);
   if (!configs) return unexpected(configs.error());
-  std::vector<admin::ConfigChange> changes;
+  std::vector<services::ConfigChange> changes;
   for (const auto& [name, value] : topic.configs)
-    if (admin::ConfigChange change{name, value}; !admin::cluster::shows(resource, *configs, change))
+    if (services::ConfigChange change{name, value}; !services::cluster::shows(resource, *configs, change))
       changes.push_back(std::move(change));
-  return changes.empty() ? Step() : admin::cluster::alter_configs(requester, resource, changes, false);
+  return changes.empty() ? Step() : services::cluster::alter_configs(requester, resource, changes, false);
 }
 
 // Adds the offsets of one topic, except where the group has some.
 Step add_offsets(Requester& requester, const std::string& topic, const std::vector<SeedOffset>& starts,
-                 const std::vector<admin::GroupOffset>& known, client::CommittedOffsets& offsets) {
-  const auto found = admin::cluster::find_topics(requester, {topic});
+                 const std::vector<services::GroupOffset>& known, client::CommittedOffsets& offsets) {
+  const auto found = services::cluster::find_topics(requester, {topic});
   if (!found) return unexpected(found.error());
   if (found->empty()) return refuse(ErrorCode::kUnknownTopicOrPartition);
   const auto last = static_cast<std::int32_t>(found->front().partitions.size()) - 1;
@@ -65,8 +65,8 @@ Step add_offsets(Requester& requester, const std::string& topic, const std::vect
     for (std::int32_t number = start.partition.value_or(0); number <= start.partition.value_or(last);
          ++number) {
       const TopicPartition name{topic, number};
-      if (std::ranges::binary_search(known, name, {}, &admin::GroupOffset::partition)) continue;
-      const auto range = admin::cluster::offset_range(requester, name);
+      if (std::ranges::binary_search(known, name, {}, &services::GroupOffset::partition)) continue;
+      const auto range = services::cluster::offset_range(requester, name);
       if (!range) return unexpected(range.error());
       offsets[name].offset = start.offset == SeedOffset::kEarliest ? range->earliest_offset
                              : start.offset == SeedOffset::kLatest ? range->latest_offset
@@ -77,9 +77,9 @@ Step add_offsets(Requester& requester, const std::string& topic, const std::vect
 }
 
 Step commit_offsets(Requester& requester, const SeedGroup& group) {
-  const auto coordinator = admin::cluster::find_coordinator(requester, group.id);
+  const auto coordinator = services::cluster::find_coordinator(requester, group.id);
   if (!coordinator) return unexpected(coordinator.error());
-  const auto known = admin::cluster::committed(requester, group.id);
+  const auto known = services::cluster::committed(requester, group.id);
   if (!known) return unexpected(known.error());
   client::CommittedOffsets offsets;
   for (const auto& [name, starts] : group.topics) {
@@ -105,10 +105,10 @@ std::optional<TopicPartition> offline_partition(client::Sender& cluster, const S
     if (!topic.records.empty()) names.push_back(topic.topic.name);
   for (const SeedGroup& group : seed.groups)
     for (const auto& [name, starts] : group.topics) names.push_back(name);
-  if (!seed.groups.empty()) names.emplace_back(admin::cluster::kGroupsTopic);
+  if (!seed.groups.empty()) names.emplace_back(services::cluster::kGroupsTopic);
   Requester requester(cluster, kLongestWait);
-  const auto found = admin::cluster::find_topics(requester, names);
-  return found ? admin::cluster::first_offline(*found) : std::nullopt;
+  const auto found = services::cluster::find_topics(requester, names);
+  return found ? services::cluster::first_offline(*found) : std::nullopt;
 }
 
 }  // namespace

@@ -16,28 +16,28 @@
 namespace barnabas::node {
 namespace {
 
-using admin::Outcome;
-using admin::Requester;
-using admin::cluster::Leaders;
-using admin::cluster::OffsetSearch;
-using admin::cluster::refuse;
 using protocol::ErrorCode;
+using services::Outcome;
+using services::Requester;
+using services::cluster::Leaders;
+using services::cluster::OffsetSearch;
+using services::cluster::refuse;
 
 constexpr std::chrono::seconds kRequestTime(30);
 constexpr std::size_t kRecordsInFlight = 256;
 
 // A batch with one record.
-Buffer batch_of(const admin::NewRecord& record, std::int64_t timestamp_ms,
+Buffer batch_of(const services::NewRecord& record, std::int64_t timestamp_ms,
                 const records::BatchOptions& options = {}) {
   records::BatchBuilder builder(options);
-  admin::cluster::outgoing(record).add_to(builder, timestamp_ms);
+  services::cluster::outgoing(record).add_to(builder, timestamp_ms);
   return builder.build();
 }
 
 // Far above the ids that a cluster gives out. It changes with the records and with their partitions.
 std::int64_t producer_id_of(const SeedTopic& topic, std::int32_t partitions) {
   std::uint64_t hash = static_cast<std::uint64_t>(partitions);
-  for (const admin::NewRecord& record : topic.records) {
+  for (const services::NewRecord& record : topic.records) {
     const Buffer batch = batch_of(record, record.timestamp_ms.value_or(0));
     hash = (hash + crc32c(batch)) * 1'000'003 + static_cast<std::uint64_t>(record.partition.value_or(-1));
   }
@@ -65,7 +65,7 @@ Outcome<std::map<std::int32_t, std::int32_t>> last_sequences(Requester& requeste
 struct SeedPartition {
   std::int32_t number = 0;
   std::int32_t leader = -1;
-  std::vector<const admin::NewRecord*> records = {};
+  std::vector<const services::NewRecord*> records = {};
 };
 
 // The first record goes alone, because a partition accepts any number from a producer that it does not know.
@@ -81,7 +81,7 @@ Outcome<void> write_from(client::Sender& cluster, const SeedPartition& partition
     for (; next < count && sent.size() < (answered == first ? 1 : kRecordsInFlight); ++next) {
       Requester requester(cluster, kRequestTime);
       options.base_sequence = static_cast<std::int32_t>(next);
-      const admin::NewRecord& record = *partition.records[next];
+      const services::NewRecord& record = *partition.records[next];
       Buffer batch = batch_of(record, record.timestamp_ms.value_or(SystemClock().wall_ms()), options);
       sent.push_back(requester.begin<client::Appended>([&](auto done) {
         client::append(cluster, partition.leader,
@@ -104,26 +104,28 @@ Outcome<void> write_from(client::Sender& cluster, const SeedPartition& partition
 
 Outcome<void> write_seed_records(client::Sender& cluster, const SeedTopic& topic) {
   Requester requester(cluster, kRequestTime);
-  const auto found = admin::cluster::find_topics(requester, {topic.topic.name});
+  const auto found = services::cluster::find_topics(requester, {topic.topic.name});
   if (!found) return unexpected(found.error());
   if (found->empty()) return refuse(ErrorCode::kUnknownTopicOrPartition);
-  if (admin::cluster::first_offline(*found)) return refuse(ErrorCode::kLeaderNotAvailable);
+  if (services::cluster::first_offline(*found)) return refuse(ErrorCode::kLeaderNotAvailable);
   std::vector<SeedPartition> partitions;
-  for (const admin::Partition& one : found->front().partitions) partitions.push_back({one.index, one.leader});
+  for (const services::Partition& one : found->front().partitions)
+    partitions.push_back({one.index, one.leader});
   const auto count = static_cast<std::int32_t>(partitions.size());
   const std::int64_t producer_id = producer_id_of(topic, count);
 
   // In this order: if another node has written the records that the offsets show, the producer is known.
-  const Leaders leaders = admin::cluster::leaders_of(*found);
+  const Leaders leaders = services::cluster::leaders_of(*found);
   const auto ends =
-      OffsetSearch(requester, leaders, OffsetSearch::kLatest, admin::cluster::Isolation::kUncommitted).get();
+      OffsetSearch(requester, leaders, OffsetSearch::kLatest, services::cluster::Isolation::kUncommitted)
+          .get();
   if (!ends) return unexpected(ends.error());
   const auto last = last_sequences(requester, leaders, producer_id);
   if (!last) return unexpected(last.error());
   if (last->empty() && std::ranges::any_of(*ends, [](const auto& end) { return end.second > 0; })) return {};
 
   std::int32_t keyless = 0;
-  for (const admin::NewRecord& record : topic.records) {
+  for (const services::NewRecord& record : topic.records) {
     const std::int32_t number = record.partition ? *record.partition
                                 : record.key     ? records::partition_of_key(*record.key, count)
                                                  : keyless++ % count;

@@ -11,6 +11,6 @@ namespace barnabas::node {
 
 // Returns when all records are committed, or at once if the topic has had other records. Repeat the call
 // after a retriable error.
-admin::Outcome<void> write_seed_records(client::Sender& cluster, const SeedTopic& topic);
+services::Outcome<void> write_seed_records(client::Sender& cluster, const SeedTopic& topic);
 
 }  // namespace barnabas::node

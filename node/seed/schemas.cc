@@ -41,7 +41,7 @@ client::FromRegistry<std::vector<SeedTopic>> apply_seed_schemas(const Seed& seed
     for (const bool is_key : {true, false}) {
       const auto known = last.find(client::subject_of(topic.topic.name, is_key));
       for (std::size_t at = 0; known != last.end() && at < topic.records.size(); ++at) {
-        admin::NewRecord& record = topic.records[at];
+        services::NewRecord& record = topic.records[at];
         if (const auto done = encode_part(known->second, topic.form, is_key ? record.key : record.value);
             !done)
           return unexpected(RegistryError{RegistryError::kInvalidSchema,

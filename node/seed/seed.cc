@@ -182,7 +182,7 @@ class SeedParser {
   }
 
   void read_record(const YAML::Node& node, SeedTopic& topic) {
-    admin::NewRecord record{.topic = topic.topic.name};
+    services::NewRecord record{.topic = topic.topic.name};
     if (node.IsMap()) {
       const auto read_headers = [&](const YAML::Node& headers) {
         read_names(headers, "headers", [&](const std::string& key, const YAML::Node& value) {

@@ -26,8 +26,8 @@
 namespace barnabas::node {
 
 struct SeedTopic {
-  admin::NewTopic topic;
-  std::vector<admin::NewRecord> records = {};
+  services::NewTopic topic;
+  std::vector<services::NewRecord> records = {};
   serde::Form form = serde::Form::kStandard;  // of the records, if the seed has their schemas
 };
 

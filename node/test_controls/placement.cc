@@ -13,18 +13,18 @@
 namespace barnabas::node {
 namespace {
 
-using admin::Outcome;
-using admin::Partition;
-using admin::Requester;
 using protocol::ErrorCode;
+using services::Outcome;
+using services::Partition;
+using services::Requester;
 
 constexpr std::chrono::seconds kUntilShown{2};
 
 Outcome<Partition> find_partition(Requester& requester, const TopicPartition& name) {
-  const auto found = admin::cluster::find_topics(requester, {name.topic});
+  const auto found = services::cluster::find_topics(requester, {name.topic});
   if (!found) return unexpected(found.error());
   if (found->empty() || name.partition >= std::ssize(found->front().partitions))
-    return admin::cluster::not_found(concat("Partition ", name, " does not exist."));
+    return services::cluster::not_found(concat("Partition ", name, " does not exist."));
   return found->front().partitions[static_cast<std::size_t>(name.partition)];
 }
 
@@ -42,7 +42,7 @@ void elect_preferred(Requester& requester, const TopicPartition* only) {
 template <class Holds>
 Outcome<bool> all_partitions(Requester& requester, Holds holds) {
   const auto topics =
-      admin::cluster::describe_topics(requester, std::nullopt, admin::cluster::Reassignments::kOmitted);
+      services::cluster::describe_topics(requester, std::nullopt, services::cluster::Reassignments::kOmitted);
   if (!topics) return unexpected(topics.error());
   return std::ranges::all_of(*topics,
                              [&](const auto& topic) { return std::ranges::all_of(topic.partitions, holds); });
@@ -64,11 +64,11 @@ Outcome<void> move_leader(Requester& requester, const TopicPartition& partition,
   };
   while (has_moved(requester) != true) {
     if (!requester.pause())
-      return admin::cluster::refuse(ErrorCode::kPreferredLeaderNotAvailable,
-                                    concat("Node ", broker, " is not in sync for ", partition, " yet."));
+      return services::cluster::refuse(ErrorCode::kPreferredLeaderNotAvailable,
+                                       concat("Node ", broker, " is not in sync for ", partition, " yet."));
     elect_preferred(requester, &partition);
   }
-  admin::cluster::await_change(requester, kUntilShown, has_moved);
+  services::cluster::await_change(requester, kUntilShown, has_moved);
   return {};
 }
 
@@ -76,15 +76,15 @@ Outcome<TopicPartition> partition_of(Requester& requester, const client::Coordin
   for (;;) {
     const Outcome<client::Node> found = requester.call(client::find_coordinator(coordinator));
     if (found) break;
-    if (found.error().kind != admin::ClusterError::Kind::kRetriable || !requester.pause())
+    if (found.error().kind != services::ClusterError::Kind::kRetriable || !requester.pause())
       return unexpected(found.error());
   }
   const std::string name(coordinator.kind == client::Coordinator::Kind::kGroup ? kGroupMetadataTopic
                                                                                : kTransactionStateTopic);
-  const auto topic = admin::cluster::topic(requester, name, admin::cluster::Reassignments::kOmitted);
+  const auto topic = services::cluster::topic(requester, name, services::cluster::Reassignments::kOmitted);
   if (!topic) return unexpected(topic.error());
   const auto count = static_cast<std::int32_t>(topic->partitions.size());
-  return TopicPartition{name, coordination::coordinator_partition(coordinator.key, count)};
+  return TopicPartition{name, coordinators::coordinator_partition(coordinator.key, count)};
 }
 
 void await_replicas(Requester& requester, const BrokerSet& brokers, bool elects) {
@@ -100,7 +100,7 @@ void await_replicas(Requester& requester, const BrokerSet& brokers, bool elects)
     if (!requester.pause()) return;
     if (elects) elect_preferred(requester, nullptr);
   }
-  admin::cluster::await_change(requester, kUntilShown, has_settled);
+  services::cluster::await_change(requester, kUntilShown, has_settled);
 }
 
 }  // namespace barnabas::node

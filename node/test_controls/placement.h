@@ -12,15 +12,15 @@ namespace barnabas::node {
 using BrokerSet = std::set<std::int32_t>;
 
 // Makes `broker` the preferred replica, in place of the last one if it had none, and then the leader.
-admin::Outcome<void> move_leader(admin::Requester& requester, const TopicPartition& partition,
-                                 std::int32_t broker);
+services::Outcome<void> move_leader(services::Requester& requester, const TopicPartition& partition,
+                                    std::int32_t broker);
 
 // The partition whose leader is the coordinator. Creates its topic if that is missing.
-admin::Outcome<TopicPartition> partition_of(admin::Requester& requester,
-                                            const client::Coordinator& coordinator);
+services::Outcome<TopicPartition> partition_of(services::Requester& requester,
+                                               const client::Coordinator& coordinator);
 
 // Waits until the replicas on these brokers are in sync, at most until the requester's deadline. With
 // `elects`, the preferred replicas then lead.
-void await_replicas(admin::Requester& requester, const BrokerSet& brokers, bool elects);
+void await_replicas(services::Requester& requester, const BrokerSet& brokers, bool elects);
 
 }  // namespace barnabas::node

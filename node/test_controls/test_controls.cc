@@ -33,8 +33,8 @@ std::unexpected<http::Response> refused(int status, std::string_view message) {
   return std::unexpected(http::error_response(status, message));
 }
 
-std::unexpected<http::Response> refused(const admin::ClusterError& error) {
-  using Kind = admin::ClusterError::Kind;
+std::unexpected<http::Response> refused(const services::ClusterError& error) {
+  using Kind = services::ClusterError::Kind;
   return refused(error.kind == Kind::kNotFound     ? 404
                  : error.kind == Kind::kBadRequest ? 400
                                                    : 503,
@@ -151,7 +151,7 @@ void TestControls::await_replicas(bool elects) {
   BrokerSet running;
   for (const auto& [id, state] : nodes())
     if (state == NodeState::kRunning) running.insert(id);
-  admin::Requester requester(*cluster_.node(1).node().own_client(), kUntilMoved);
+  services::Requester requester(*cluster_.node(1).node().own_client(), kUntilMoved);
   node::await_replicas(requester, running, elects);
 }
 
@@ -323,7 +323,7 @@ TestControls::Outcome TestControls::move_leader(const TopicPartition& partition,
   if (!place) return unexpected(place.error());
   for (const std::size_t needed : {std::size_t{1}, *place})
     if (auto runs = require_running(needed); !runs) return runs;
-  admin::Requester requester(*cluster_.node(1).node().own_client(), kUntilMoved);
+  services::Requester requester(*cluster_.node(1).node().own_client(), kUntilMoved);
   if (const auto moved = node::move_leader(requester, partition, id); !moved) return refused(moved.error());
   return {};
 }
@@ -331,7 +331,7 @@ TestControls::Outcome TestControls::move_leader(const TopicPartition& partition,
 TestControls::Outcome TestControls::move_coordinator(const client::Coordinator& coordinator,
                                                      std::int32_t id) {
   if (auto runs = require_running(1); !runs) return runs;
-  admin::Requester requester(*cluster_.node(1).node().own_client(), kUntilMoved);
+  services::Requester requester(*cluster_.node(1).node().own_client(), kUntilMoved);
   const auto partition = partition_of(requester, coordinator);
   if (!partition) return refused(partition.error());
   return move_leader(*partition, id);

@@ -8,7 +8,7 @@
 #include "protocol/messages/streams_group_heartbeat_response.h"
 #include "services/admin/cluster/topics.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 broker::ConfigTexts api_settings(broker::ConfigTexts more) {
@@ -126,4 +126,4 @@ void ApiTest::make_groups() {
              *this, "words", streams, 0, lists("/streams-groups/words/members/m/assignments/active")));
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

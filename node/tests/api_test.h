@@ -9,7 +9,7 @@
 #include "node/tests/running_server.h"
 #include "services/admin/row.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 using http::HttpClient;
 using Reply = http::ServerReply;
@@ -34,4 +34,4 @@ struct ApiTest : http::ServedTest {
   node::RunningServer running;
 };
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

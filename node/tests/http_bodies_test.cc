@@ -5,7 +5,7 @@
 #include "node/tests/api_test.h"
 #include "services/admin/openapi.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 constexpr std::string_view kTopicsPath = "/v3/clusters/cluster-1/topics";
@@ -280,4 +280,4 @@ TEST_F(RequestBodies, RootLinksToThePartsOfTheApi) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

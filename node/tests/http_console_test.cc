@@ -4,7 +4,7 @@
 #include "services/console/files.h"
 #include "services/console/routes.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 struct ConsoleFiles : ApiTest {
@@ -50,4 +50,4 @@ TEST(ConsoleUrl, NamesLocalhostForAWildcardAddress) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

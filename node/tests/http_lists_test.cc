@@ -1,6 +1,6 @@
 #include "node/tests/api_test.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 struct Lists : ApiTest {
@@ -108,4 +108,4 @@ TEST_F(Lists, Http10GetsNoChunks) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

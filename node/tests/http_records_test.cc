@@ -6,7 +6,7 @@
 #include "services/admin/openapi.h"
 #include "services/admin/time_text.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 struct Records : ApiTest {
@@ -255,4 +255,4 @@ TEST_F(Records, OpenApiHasEveryRouteAndReferencedSchema) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

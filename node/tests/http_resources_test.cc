@@ -1,7 +1,7 @@
 // Clusters, brokers, topics, partitions and configs under /v3.
 #include "node/tests/api_test.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 constexpr std::string_view kCluster = "/v3/clusters/cluster-1";
@@ -429,4 +429,4 @@ TEST_F(Resources, MembersOfStreamsGroupsHaveTasksByType) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -2,7 +2,7 @@
 #include "common/encoding/base64.h"
 #include "node/tests/api_test.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 struct RowRights : ApiTest {
@@ -54,4 +54,4 @@ TEST_F(RowRights, TheOtherRoutesChangeNothing) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -5,7 +5,7 @@
 #include "node/tests/api_test.h"
 #include "records/batch_builder.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 // The topic "t" has "a0" and "b1" in partition 0, and "a2" in partition 1.
@@ -165,4 +165,4 @@ TEST_F(Tails, AreLimitedAndFreedWhenTheClientLeaves) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -153,9 +153,9 @@ class HttpLogins : public ::testing::Test {
 
   CountingScheduler scheduler;
   ManualClock clock;
-  admin::Realms realms{{"first", {plain_and_token()}}};
-  const std::shared_ptr<admin::Users> users =
-      std::make_shared<admin::Users>([this] { return realms; }, scheduler, clock);
+  services::Realms realms{{"first", {plain_and_token()}}};
+  const std::shared_ptr<services::Users> users =
+      std::make_shared<services::Users>([this] { return realms; }, scheduler, clock);
 };
 
 TEST_F(HttpLogins, AreRememberedForTenSeconds) {

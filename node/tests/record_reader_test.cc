@@ -17,13 +17,13 @@ struct PartitionLog {
 };
 
 // Returns what a Fetch with read_committed would.
-class StorageLog final : public admin::cluster::ReadableLog {
+class StorageLog final : public services::cluster::ReadableLog {
  public:
   explicit StorageLog(const storage::Log& log) : log_(log) {}
 
   std::int64_t start_offset() const override { return log_.log_start_offset(); }
   std::int64_t last_stable_offset() const override { return log_.last_stable_offset(); }
-  Result<Part, admin::ClusterError> read(std::int64_t offset, std::int64_t bytes) const override {
+  Result<Part, services::ClusterError> read(std::int64_t offset, std::int64_t bytes) const override {
     const auto found = log_.read(offset, bytes, true, storage::ReadBound::kLastStable).value();
     Part part{found.records.to_buffer(), {}};
     for (const auto& aborted : found.aborted) {
@@ -32,7 +32,7 @@ class StorageLog final : public admin::cluster::ReadableLog {
     }
     return part;
   }
-  Result<std::optional<std::int64_t>, admin::ClusterError> offset_at(
+  Result<std::optional<std::int64_t>, services::ClusterError> offset_at(
       std::int64_t timestamp_ms) const override {
     const auto found = storage::offset_for_timestamp(log_, timestamp_ms).value();
     return found ? std::optional(found->offset) : std::nullopt;
@@ -42,12 +42,12 @@ class StorageLog final : public admin::cluster::ReadableLog {
   const storage::Log& log_;
 };
 
-Result<admin::RecordPage, admin::ClusterError> read_page(const std::vector<PartitionLog>& logs,
-                                                         const admin::RecordQuery& query) {
-  std::vector<admin::cluster::ReadablePartition> readable;
+Result<services::RecordPage, services::ClusterError> read_page(const std::vector<PartitionLog>& logs,
+                                                               const services::RecordQuery& query) {
+  std::vector<services::cluster::ReadablePartition> readable;
   for (const auto& [partition, log] : logs)
     readable.push_back({partition, std::make_unique<StorageLog>(*log)});
-  return admin::cluster::read_page(readable, query);
+  return services::cluster::read_page(readable, query);
 }
 
 class RecordReaderTest : public testing::Test {
@@ -80,19 +80,20 @@ class RecordReaderTest : public testing::Test {
            storage::AppendOrigin::kCoordinator);
   }
 
-  admin::RecordPage read(std::int64_t offset, std::int32_t limit = 100, std::int64_t max_bytes = 1 << 20) {
-    admin::RecordQuery query;
-    query.start = admin::FromOffsets{{offset}};
+  services::RecordPage read(std::int64_t offset, std::int32_t limit = 100, std::int64_t max_bytes = 1 << 20) {
+    services::RecordQuery query;
+    query.start = services::FromOffsets{{offset}};
     query.limit = limit;
     query.max_bytes = max_bytes;
     return read({{0, log}}, query);
   }
-  static admin::RecordPage read(const std::vector<PartitionLog>& logs, const admin::RecordQuery& query) {
+  static services::RecordPage read(const std::vector<PartitionLog>& logs,
+                                   const services::RecordQuery& query) {
     auto page = read_page(logs, query);
     EXPECT_TRUE(page) << page.error().message;
-    return page ? std::move(*page) : admin::RecordPage();
+    return page ? std::move(*page) : services::RecordPage();
   }
-  static std::vector<std::string> values(const admin::RecordPage& page) {
+  static std::vector<std::string> values(const services::RecordPage& page) {
     std::vector<std::string> out;
     for (const auto& record : page.records) out.emplace_back(as_text(*record.value));
     return out;
@@ -140,9 +141,9 @@ TEST_F(RecordReaderTest, TailCountsRecordsWithoutMarkers) {
     append(producer, {std::to_string(producer)});
     end(producer, true);
   }
-  admin::RecordQuery query{.start = admin::FromTail{2}, .limit = 100, .max_bytes = 1 << 20};
+  services::RecordQuery query{.start = services::FromTail{2}, .limit = 100, .max_bytes = 1 << 20};
   EXPECT_THAT(values(read({{0, log}}, query)), ElementsAre("6", "7"));
-  query.start = admin::FromTail{INT64_MAX};
+  query.start = services::FromTail{INT64_MAX};
   EXPECT_THAT(values(read({{0, log}}, query)), ElementsAre("5", "6", "7"));
 }
 
@@ -165,15 +166,15 @@ class MergedRecordsTest : public RecordReaderTest {
 
   // Reads all pages in order, starting with the first.
   std::vector<std::string> read_pages(std::int32_t limit, std::int64_t max_bytes) const {
-    admin::RecordQuery query{.limit = limit, .max_bytes = max_bytes};
+    services::RecordQuery query{.limit = limit, .max_bytes = max_bytes};
     std::vector<std::string> all;
     for (bool more = true; more;) {
-      const admin::RecordPage page = read(logs, query);
+      const services::RecordPage page = read(logs, query);
       EXPECT_LE(page.records.size(), static_cast<std::size_t>(limit));
       for (std::string& value : values(page)) all.push_back(std::move(value));
       more = false;
-      admin::FromOffsets next;
-      for (const admin::PartitionOffsets& partition : page.partitions) {
+      services::FromOffsets next;
+      for (const services::PartitionOffsets& partition : page.partitions) {
         next.offsets.push_back(partition.next_offset);
         more |= partition.next_offset < partition.latest_offset;
       }
@@ -200,9 +201,9 @@ TEST_F(MergedRecordsTest, AreOrderedByTimeThenPartition) {
   const auto page = read(logs, {.limit = 100, .max_bytes = 1 << 20});
   EXPECT_THAT(values(page), ElementsAre("a", "b", "c", "d", "e", "f"));
   std::vector<std::int32_t> partitions;
-  for (const admin::Record& record : page.records) partitions.push_back(record.partition);
+  for (const services::Record& record : page.records) partitions.push_back(record.partition);
   EXPECT_THAT(partitions, ElementsAre(2, 1, 2, 0, 1, 1));
-  const auto late = read(logs, {.start = admin::FromTime{21}, .limit = 2, .max_bytes = 1 << 20});
+  const auto late = read(logs, {.start = services::FromTime{21}, .limit = 2, .max_bytes = 1 << 20});
   EXPECT_THAT(values(late), ElementsAre("d", "e"));
   EXPECT_EQ(late.partitions[1].next_offset, 2);
   EXPECT_EQ(late.partitions[2].next_offset, 2);
@@ -248,15 +249,15 @@ TEST_F(MergedRecordsTest, TailHasTheNewestOfAllPartitions) {
   for (const std::size_t count : {0, 1, 6, 20, 1000}) {
     const auto page = read(
         logs,
-        {.start = admin::FromTail{static_cast<std::int64_t>(count)}, .limit = 1000, .max_bytes = 1 << 20});
+        {.start = services::FromTail{static_cast<std::int64_t>(count)}, .limit = 1000, .max_bytes = 1 << 20});
     const auto shown = static_cast<std::ptrdiff_t>(std::min(count, committed.size()));
     EXPECT_EQ(values(page), std::vector<std::string>(committed.end() - shown, committed.end())) << count;
-    for (const admin::PartitionOffsets& partition : page.partitions)
+    for (const services::PartitionOffsets& partition : page.partitions)
       EXPECT_EQ(partition.next_offset, partition.latest_offset);
   }
-  const auto refused = read_page(logs, {.start = admin::FromTail{10'001}, .limit = 1, .max_bytes = 1});
+  const auto refused = read_page(logs, {.start = services::FromTail{10'001}, .limit = 1, .max_bytes = 1});
   ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().kind, admin::ClusterError::Kind::kBadRequest);
+  EXPECT_EQ(refused.error().kind, services::ClusterError::Kind::kBadRequest);
 }
 
 TEST_F(MergedRecordsTest, NewerRecordsWaitUntilAbortedOnesAreSkipped) {
@@ -270,13 +271,13 @@ TEST_F(MergedRecordsTest, NewerRecordsWaitUntilAbortedOnesAreSkipped) {
   clock.advance_ms(1);
   go_to(1);
   append(-1, {"second"});
-  admin::RecordQuery query{.limit = 100, .max_bytes = 1 << 20};
+  services::RecordQuery query{.limit = 100, .max_bytes = 1 << 20};
   const auto page = read(logs, query);
   EXPECT_TRUE(page.records.empty());
   EXPECT_GT(page.partitions[0].next_offset, 0);
   EXPECT_LT(page.partitions[0].next_offset, page.partitions[0].latest_offset);
   EXPECT_EQ(page.partitions[1].next_offset, 0);
-  query.start = admin::FromOffsets{{page.partitions[0].next_offset, page.partitions[1].next_offset}};
+  query.start = services::FromOffsets{{page.partitions[0].next_offset, page.partitions[1].next_offset}};
   EXPECT_THAT(values(read(logs, query)), ElementsAre("first", "second"));
 }
 

@@ -10,7 +10,7 @@
 #include "services/registry/service.h"
 #include "services/rest_proxy/rest_proxy.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 using RouteNames = std::set<std::string>;  // "GET /subjects"
@@ -44,9 +44,9 @@ TEST(RouteTable, HasTheRoutesOfTheRegistry) {
 TEST(RouteTable, HasTheRoutesOfTheRestProxy) {
   Workers workers;
   const auto service = service_without_cluster(workers);
-  const rest::RestProxy proxy({.service = *service, .connect = {}});
+  const rest_proxy::RestProxy proxy({.service = *service, .connect = {}});
   EXPECT_EQ(routes_of(proxy.router(), "/v3/"), routes_in_table("[rest]"));
 }
 
 }  // namespace
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -103,8 +103,8 @@ TEST(Seed, IsAppliedOnce) {
     ASSERT_TRUE(applied) << applied.error();
   }
   client::Requester requester(*running.server().node().own_client(), std::chrono::seconds(10));
-  EXPECT_EQ(admin::cluster::offset_range(requester, {"orders", 1}).value().latest_offset, 2);
-  EXPECT_EQ(admin::cluster::committed(requester, "billing").value().size(), 3u);
+  EXPECT_EQ(services::cluster::offset_range(requester, {"orders", 1}).value().latest_offset, 2);
+  EXPECT_EQ(services::cluster::committed(requester, "billing").value().size(), 3u);
 }
 
 TEST(Seed, NodesThatApplyItAtOnceWriteEachRecordOnce) {

@@ -10,15 +10,15 @@
 namespace barnabas::proxy {
 namespace {
 
-admin::Realms realms_of(const Proxy& proxy) {
-  admin::Realms realms;
+services::Realms realms_of(const Proxy& proxy) {
+  services::Realms realms;
   for (const auto& cluster : proxy.clusters())
     if (const auto& rules = cluster->security().login.rules)
       realms.push_back({cluster->settings().name, {rules->current()}});
   return realms;
 }
 
-http::Access access_by(EndpointRules rules, const std::shared_ptr<admin::Users>& users) {
+http::Access access_by(EndpointRules rules, const std::shared_ptr<services::Users>& users) {
   // Without a user, the routes have the rights of the proxy's own login.
   const http::Readers readers = rules.restricts_strangers ? http::Readers::kNone
                                 : rules.token.empty()     ? http::Readers::kEverybody
@@ -30,7 +30,7 @@ http::Access access_by(EndpointRules rules, const std::shared_ptr<admin::Users>&
                       .is_read_only = rules.is_read_only,
                       .allowed_hosts = std::move(rules.allowed_hosts),
                       .hosts_hint = "Add it to the setting admin_allowed_hosts."};
-  if (rules.has_users) access.check_user = std::bind_front(&admin::Users::check, users);
+  if (rules.has_users) access.check_user = std::bind_front(&services::Users::check, users);
   http::allow_private_hosts(access);
   return access;
 }
@@ -50,8 +50,8 @@ Result<void, std::string> review_admin_security(const ProxySettings& settings) {
 }  // namespace
 
 Result<http::ServerOptions, std::string> endpoint_options(Proxy& proxy, const ProxySettings& settings) {
-  const auto users =
-      std::make_shared<admin::Users>([&proxy] { return realms_of(proxy); }, proxy.scheduler(), proxy.clock());
+  const auto users = std::make_shared<services::Users>([&proxy] { return realms_of(proxy); },
+                                                       proxy.scheduler(), proxy.clock());
   http::ServerOptions options{.listeners = settings.admin_listeners, .changing_access = [&proxy, users] {
                                 return access_by(proxy.endpoint_rules(), users);
                               }};

@@ -27,17 +27,17 @@ constexpr std::chrono::milliseconds kIdentifyTimeout(3'000);
 using Clusters = std::vector<std::shared_ptr<ServedCluster>>;
 
 struct Identified {
-  std::vector<admin::ClusterInfo> clusters;
-  std::optional<admin::ClusterError> error;  // of a cluster that does not respond
+  std::vector<services::ClusterInfo> clusters;
+  std::optional<services::ClusterError> error;  // of a cluster that does not respond
 };
 
 // Asks all clusters for their ids. Blocks.
 Identified identify(const Clusters& clusters) {
-  std::vector<std::pair<ServedCluster*, admin::cluster::ClusterSearch>> asked;
+  std::vector<std::pair<ServedCluster*, services::cluster::ClusterSearch>> asked;
   for (const auto& cluster : clusters) {
-    admin::Requester requester(cluster->own_client(), kIdentifyTimeout);
-    requester.tell_stalls(admin::Workers::note_stall);
-    asked.emplace_back(cluster.get(), admin::cluster::ClusterSearch(requester));
+    services::Requester requester(cluster->own_client(), kIdentifyTimeout);
+    requester.tell_stalls(services::Workers::note_stall);
+    asked.emplace_back(cluster.get(), services::cluster::ClusterSearch(requester));
   }
   Identified all;
   for (auto& [cluster, pending] : asked) {
@@ -46,9 +46,9 @@ Identified identify(const Clusters& clusters) {
       all.error = response.error();
       continue;
     }
-    admin::ClusterInfo info = *response;
+    services::ClusterInfo info = *response;
     cluster->set_id(info.cluster_id);
-    if (std::ranges::find(all.clusters, info.cluster_id, &admin::ClusterInfo::cluster_id) !=
+    if (std::ranges::find(all.clusters, info.cluster_id, &services::ClusterInfo::cluster_id) !=
         all.clusters.end())
       info.name = cluster->name();
     all.clusters.push_back(std::move(info));
@@ -86,7 +86,7 @@ class ProxyResources {
   }
   ProxyResources(const ProxyResources&) = delete;
 
-  void handle(const admin::Serve& serve, RequestPtr request, Responder responder) {
+  void handle(const services::Serve& serve, RequestPtr request, Responder responder) {
     const Clusters clusters = of_realms(update(), request->realms);
     if (clusters.empty()) return responder.send(http::error_response(404, "The proxy serves no cluster."));
     const auto in_path = request->parameters.find("cluster_id");
@@ -131,7 +131,7 @@ class ProxyResources {
   }
 
   // Blocks.
-  admin::Outcome<std::vector<admin::ClusterInfo>> list(const std::vector<std::string>& realms) const {
+  services::Outcome<std::vector<services::ClusterInfo>> list(const std::vector<std::string>& realms) const {
     Identified all = identify(of_realms(known(), realms));
     if (all.clusters.empty() && all.error) return unexpected(std::move(*all.error));
     return std::move(all.clusters);
@@ -139,7 +139,7 @@ class ProxyResources {
 
   const Proxy& proxy_;
   std::unique_ptr<network::IoThreads> threads_;  // apart from those of the relay, which must not wait
-  admin::Workers workers_;
+  services::Workers workers_;
   mutable Mutex mutex_;
   Clusters clusters_ GUARDED_BY(mutex_);
 };
@@ -147,7 +147,7 @@ class ProxyResources {
 }  // namespace
 
 void add_proxy_resources(http::Router& router, const Proxy& proxy) {
-  const admin::Bind bind = [resources = std::make_shared<ProxyResources>(proxy)](admin::Serve own) {
+  const services::Bind bind = [resources = std::make_shared<ProxyResources>(proxy)](services::Serve own) {
     return [resources, serve = std::move(own)](RequestPtr request, Responder responder) {
       // The proxy itself is ready whatever its clusters do.
       if (request->path == "/readyz" && !request->query_value("topic") && !request->query_value("group"))
@@ -156,8 +156,8 @@ void add_proxy_resources(http::Router& router, const Proxy& proxy) {
     };
   };
   http::Router table;
-  admin::add_resource_routes(table, bind);
-  admin::add_readiness_route(table, bind);
+  services::add_resource_routes(table, bind);
+  services::add_readiness_route(table, bind);
   for (http::Route route : table.routes()) {
     if (!route.path.starts_with("/v3/clusters") && !route.path.contains("{cluster_id}"))
       route.query.push_back({"cluster", "string", "Id or name of the cluster; the first one by default."});

@@ -66,7 +66,7 @@ Json connection_json(const std::string& cluster, const LiveConnection& connectio
           {"cluster", cluster},
           {"client", names.client},
           {"upstream", names.upstream},
-          {"opened_at", admin::format_time(connection.identity.opened_ms)},
+          {"opened_at", services::format_time(connection.identity.opened_ms)},
           {"principal", names.principal},
           {"client_id", names.client_id},
           {"software_name", names.software_name},
@@ -79,7 +79,7 @@ Json connection_json(const std::string& cluster, const LiveConnection& connectio
 
 using ClusterPtr = std::shared_ptr<VirtualCluster>;
 
-using Items = std::vector<admin::OwnItem>;
+using Items = std::vector<services::OwnItem>;
 
 Items list_of_clusters(const std::vector<ClusterPtr>& clusters, Json (*show)(const VirtualCluster&)) {
   Items items;
@@ -105,7 +105,7 @@ Items list_of_refusals(const Proxy& proxy) {
   for (const auto& cluster : proxy.clusters()) {
     for (Audit::Refused& one : cluster->filters()->audit().refusals()) {
       items.push_back({cluster->settings().name, std::ssize(items), [refused = std::move(one)] {
-                         Json json{{"last_at", admin::format_time(refused.last_ms)},
+                         Json json{{"last_at", services::format_time(refused.last_ms)},
                                    {"count", refused.count}};
                          for (const auto& [key, text] : refused.fields) json[key] = text;
                          return json;
@@ -117,13 +117,13 @@ Items list_of_refusals(const Proxy& proxy) {
 
 void add_list(http::Router& router, std::string_view path, std::string_view operation,
               std::string_view summary, const Json& head, std::function<Items()> items) {
-  add_own(router, admin::own_list({.method = "GET",
-                                   .path = path,
-                                   .operation_id = operation,
-                                   .summary = summary,
-                                   .handler = {},
-                                   .ignores_unknown_query = true},
-                                  head, std::move(items)));
+  add_own(router, services::own_list({.method = "GET",
+                                      .path = path,
+                                      .operation_id = operation,
+                                      .summary = summary,
+                                      .handler = {},
+                                      .ignores_unknown_query = true},
+                                     head, std::move(items)));
 }
 
 // Replaces the fault rules of a cluster.
@@ -167,7 +167,7 @@ Json differences_json(const VirtualCluster& cluster) {
   Json differences = Json::array();
   for (const compare::SeenDifference& seen : comparison.log().latest()) {
     differences.push_back(to_json(seen));
-    differences.back()["last_at"] = admin::format_time(seen.last_ms);
+    differences.back()["last_at"] = services::format_time(seen.last_ms);
   }
   return {{"cluster", cluster.settings().name},    {"on", comparison.is_on()},
           {"compared", counters.compared.value()}, {"different", counters.different.value()},
@@ -183,7 +183,7 @@ void reload_settings(const Proxy& proxy, const Reload& reload, const RequestPtr&
 }
 
 void show_links(const RequestPtr& request, Responder responder) {
-  if (admin::console::wants_page(*request)) return responder.send(admin::console::redirect());
+  if (services::console::wants_page(*request)) return responder.send(services::console::redirect());
   responder.send(json_response({{"kind", "BarnabasProxy"},
                                 {"openapi", {{"related", "/openapi.json"}}},
                                 {"resources", {{"related", "/v3/clusters"}}},
@@ -223,7 +223,7 @@ http::Router make_proxy_api(Proxy& proxy, Reload reload) {
   http::Router router;
   router.add(http::open_route("/", show_links, "getEntryPoint",
                               "Links to the other paths. Leads browsers to the console."));
-  admin::console::add_routes(router);
+  services::console::add_routes(router);
   router.add(http::open_route(
       "/livez", [](RequestPtr, Responder responder) { responder.send(json_response({{"alive", true}})); },
       "getLiveness", "200 as long as the process responds."));
@@ -261,7 +261,7 @@ http::Router make_proxy_api(Proxy& proxy, Reload reload) {
               .ignores_unknown_query = true,
               .content_type = MetricsWriter::kContentType});
   add_proxy_resources(router, proxy);
-  admin::add_openapi_route(router, kDescription);
+  services::add_openapi_route(router, kDescription);
   return router;
 }
 

@@ -14,12 +14,12 @@ constexpr std::size_t kCallersMax = 64;  // whose services are kept
 std::shared_ptr<client::RegistryClient> registry_at(const std::string& urls) {
   if (urls.empty()) return nullptr;
   return std::make_shared<client::RegistryClient>(
-      admin::Workers::stepping_aside(client::registry_transport(urls).value()));
+      services::Workers::stepping_aside(client::registry_transport(urls).value()));
 }
 
 }  // namespace
 
-ServedCluster::ServedCluster(network::IoThreads& threads, admin::Workers& workers,
+ServedCluster::ServedCluster(network::IoThreads& threads, services::Workers& workers,
                              std::shared_ptr<VirtualCluster> cluster, ListClusters clusters)
     : threads_(threads),
       workers_(workers),
@@ -44,11 +44,12 @@ void ServedCluster::stop() {
   for (const auto& [credentials, client] : clients_) client->stop();
 }
 
-void ServedCluster::handle(const admin::Serve& serve, http::RequestPtr request, http::Responder responder) {
+void ServedCluster::handle(const services::Serve& serve, http::RequestPtr request,
+                           http::Responder responder) {
   if (cluster_->is_stopped())
     return responder.send(http::error_response(
         503, 50003, concat("The cluster ", name(), " is being replaced or has stopped.")));
-  const std::shared_ptr<admin::Service> service = service_for(*request);
+  const std::shared_ptr<services::Service> service = service_for(*request);
   if (!service)
     return responder.send(http::error_response(
         403, 40301, concat("The proxy has no access to the cluster for ", request->user, ".")));
@@ -63,7 +64,7 @@ void ServedCluster::handle(const admin::Serve& serve, http::RequestPtr request, 
   serve(*service, std::move(request), std::move(keeping));
 }
 
-std::shared_ptr<admin::Service> ServedCluster::service_for(const http::Request& request) {
+std::shared_ptr<services::Service> ServedCluster::service_for(const http::Request& request) {
   const bool is_filtered = filters_->is_configured() || !request.user.empty();
   const Requester who{std::string(kHttpClientId), is_filtered ? request.address : "",
                       request.user.empty() ? std::string(kHttpPrincipal) : request.user};
@@ -75,7 +76,7 @@ std::shared_ptr<admin::Service> ServedCluster::service_for(const http::Request& 
   if (services_.size() == kCallersMax) services_.erase(services_.begin());
   const auto sender = is_filtered ? filtered(upstream, who) : upstream;
   VirtualCluster& cluster = *cluster_;
-  return services_[caller] = std::make_shared<admin::Service>(admin::ServiceParts{
+  return services_[caller] = std::make_shared<services::Service>(services::ServiceParts{
              .sender = sender,
              .unfiltered = client_.get(),
              .workers = &workers_,

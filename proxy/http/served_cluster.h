@@ -20,10 +20,10 @@ namespace barnabas::proxy {
 class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
  public:
   // The clusters with these names; all for none. Blocks.
-  using ListClusters =
-      std::function<admin::Outcome<std::vector<admin::ClusterInfo>>(const std::vector<std::string>& names)>;
-  ServedCluster(network::IoThreads& threads, admin::Workers& workers, std::shared_ptr<VirtualCluster> cluster,
-                ListClusters clusters);
+  using ListClusters = std::function<services::Outcome<std::vector<services::ClusterInfo>>(
+      const std::vector<std::string>& names)>;
+  ServedCluster(network::IoThreads& threads, services::Workers& workers,
+                std::shared_ptr<VirtualCluster> cluster, ListClusters clusters);
 
   const std::string& name() const { return cluster_->settings().name; }
   // Whether it has the current rules of this cluster.
@@ -35,7 +35,7 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
   void set_id(const std::string& id);
 
   // The object lives until the response is sent, with all its parts.
-  void handle(const admin::Serve& serve, http::RequestPtr request, http::Responder responder);
+  void handle(const services::Serve& serve, http::RequestPtr request, http::Responder responder);
   // Stops its clients.
   void stop();
 
@@ -44,7 +44,7 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
       std::tuple<std::string, std::string, std::vector<std::string>>;  // principal, address, realms
 
   // Null if the brokers have no login for the caller.
-  std::shared_ptr<admin::Service> service_for(const http::Request& request);
+  std::shared_ptr<services::Service> service_for(const http::Request& request);
   std::shared_ptr<client::Cluster> client_of(const std::string& user) REQUIRES(mutex_);
   std::shared_ptr<client::Cluster> open_client(
       std::shared_ptr<const security::ClientSecurity> security) const;
@@ -52,14 +52,14 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
                                            const Requester& who) const;
 
   network::IoThreads& threads_;
-  admin::Workers& workers_;
+  services::Workers& workers_;
   const std::shared_ptr<VirtualCluster> cluster_;
   const std::shared_ptr<FilterChain> filters_ = cluster_->filters();
   const std::shared_ptr<client::Cluster> client_;  // with the proxy's own login
   const std::shared_ptr<client::RegistryClient> schemas_;
   const ListClusters list_clusters_;
   mutable Mutex mutex_;
-  std::map<Caller, std::shared_ptr<admin::Service>> services_ GUARDED_BY(mutex_);
+  std::map<Caller, std::shared_ptr<services::Service>> services_ GUARDED_BY(mutex_);
   // For upstream_identities.
   std::map<std::shared_ptr<const UpstreamCredentials>, std::shared_ptr<client::Cluster>> clients_
       GUARDED_BY(mutex_);

@@ -27,8 +27,8 @@ class UserTopics {
 
  private:
   client::TopicRights ask(const std::optional<std::vector<std::string>>& names) const {
-    admin::Requester requester(*sender_, admin::kRouteTimeout);
-    requester.tell_stalls(admin::Workers::note_stall);
+    services::Requester requester(*sender_, services::kRouteTimeout);
+    requester.tell_stalls(services::Workers::note_stall);
     return requester.call(client::find_topic_rights(names)).value_or(client::TopicRights());
   }
 
@@ -40,8 +40,8 @@ class UserTopics {
 
 }  // namespace
 
-decltype(admin::ServiceParts::allows_subjects) subject_rights(const FilterSettings& filters, Requester who,
-                                                              std::shared_ptr<client::Sender> sender) {
+decltype(services::ServiceParts::allows_subjects) subject_rights(const FilterSettings& filters, Requester who,
+                                                                 std::shared_ptr<client::Sender> sender) {
   const auto by_rules = [&filters, who](Operation operation, std::string_view topic) {
     const auto api =
         operation == Operation::kWrite ? protocol::ApiKey::kProduce : protocol::ApiKey::kMetadata;

@@ -11,7 +11,7 @@ namespace barnabas::proxy {
 
 // For ServiceParts::allows_subjects; empty if the caller may use all. `sender` passes the caller's filters.
 // `filters` live as long as it does.
-decltype(admin::ServiceParts::allows_subjects) subject_rights(const FilterSettings& filters, Requester who,
-                                                              std::shared_ptr<client::Sender> sender);
+decltype(services::ServiceParts::allows_subjects) subject_rights(const FilterSettings& filters, Requester who,
+                                                                 std::shared_ptr<client::Sender> sender);
 
 }  // namespace barnabas::proxy

@@ -4,7 +4,7 @@
 #include "services/admin/row.h"
 #include "services/console/routes.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 void add_rows(Router& router, const Rows& rows, const Bind& bind) {
@@ -68,4 +68,4 @@ Router make_redpanda_api(Service& service, const Router& api, RedpandaPort port)
   return router;
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -5,7 +5,7 @@
 
 #include "services/http.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 class Service;
 
@@ -36,4 +36,4 @@ struct RedpandaPort {
 // properties.
 Router make_redpanda_api(Service& service, const Router& api, RedpandaPort port);
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

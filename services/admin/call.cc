@@ -2,7 +2,7 @@
 
 #include "common/strings/text.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 const Json& Call::document() const {
   static const Json kEmpty = Json::object();
@@ -45,4 +45,4 @@ std::string upper_snake(std::string_view text) {
   return upper;
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -8,7 +8,7 @@
 #include "services/admin/service.h"
 #include "services/rights.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 // A value that streamed lists and live tails copy. The service outlives the response.
 struct Call {
@@ -46,4 +46,4 @@ struct Call {
 // Converts Kafka's "PreparingRebalance" to the form of REST v3: "PREPARING_REBALANCE".
 std::string upper_snake(std::string_view text);
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -7,7 +7,7 @@
 #include "common/encoding/json.h"
 #include "network/http/urls.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 using client::FromRegistry;
@@ -109,4 +109,4 @@ FromRegistry<serde::SchemaPtr> CallerSchemas::parse(serde::Format format, std::s
   return registry_->parse({format, std::move(text)}, ".");
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

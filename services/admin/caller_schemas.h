@@ -9,7 +9,7 @@
 #include "services/admin/service.h"
 #include "services/rights.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 // A subject has the rights of its topic, and an alias also needs those of the subject that it stands for. A
 // refusal has the code 40301. For one thread that may block, and for one request or poll.
@@ -51,4 +51,4 @@ class CallerSchemas {
   std::set<std::pair<std::int32_t, std::string>> visible_;  // by id, and by GUID or context
 };
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

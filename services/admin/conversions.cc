@@ -9,7 +9,7 @@
 #include "common/strings/text.h"
 #include "serde/java_json.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 std::chrono::nanoseconds Conversions::time_of_thread() {
   timespec now{};
@@ -64,4 +64,4 @@ Result<std::string, std::string> Conversions::decode(const serde::Schema& schema
   return schema.decode(payload, form);
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -9,7 +9,7 @@
 #include "common/encoding/json.h"
 #include "serde/schema.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 // Of one request that writes; each takes about 2 KiB until it is answered.
 std::size_t most_written_records();
@@ -48,4 +48,4 @@ class Conversions {
   bool has_old_draft_ = false;   // likewise
 };
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

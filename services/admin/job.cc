@@ -3,7 +3,7 @@
 #include "services/admin/cluster/cluster.h"
 #include "services/admin/time_text.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 ErrorCode refusal_for(ResourceType type) {
@@ -73,4 +73,4 @@ Json known_time(std::int64_t ms_since_1970) {
   return ms_since_1970 < 0 ? Json() : Json(format_time(ms_since_1970));
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

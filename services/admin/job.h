@@ -9,7 +9,7 @@
 #include "services/admin/call.h"
 #include "services/admin/cluster/errors.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 using protocol::ErrorCode;
 
@@ -104,4 +104,4 @@ class Job : public Call {
 Json known_number(std::int64_t number);
 Json known_time(std::int64_t ms_since_1970);
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -5,7 +5,7 @@
 #include "common/encoding/json.h"
 #include "common/strings/text.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 std::string to_text(const Json& json) {
   return json::print(json);
@@ -110,4 +110,4 @@ const Json* JsonFields::object(std::string_view name) {
   return value;
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -13,7 +13,7 @@
 #include "common/result.h"
 #include "services/http.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 using Json = json::Value;
 
@@ -64,4 +64,4 @@ class JsonFields {
   std::string error_;
 };
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -7,7 +7,7 @@
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 // Other requests wait while the server's thread makes one part.
@@ -159,4 +159,4 @@ std::vector<QueryParameter> list_parameters() {
           {"page_token", "string", "Where the page begins; used by the 'next' link."}};
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

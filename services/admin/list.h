@@ -8,7 +8,7 @@
 
 #include "services/admin/job.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 namespace detail {
 std::string key_part(std::string_view name);
@@ -81,4 +81,4 @@ std::size_t keep_page(const Request& request, std::vector<Item>& items, Key key)
 // The parameters that these functions read.
 std::vector<QueryParameter> list_parameters();
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

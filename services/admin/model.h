@@ -19,7 +19,7 @@
 #include "common/bytes.h"
 #include "common/topic_partition.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 using client::ConfigChange;
 using client::ConfigEntry;
@@ -250,4 +250,4 @@ struct Readiness {
   std::string reason = {};  // why it is not ready
 };
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -8,7 +8,7 @@
 #include "common/strings/text.h"
 #include "services/admin/json.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 constexpr std::string_view kBrokerDescription =
@@ -186,4 +186,4 @@ void add_openapi_route(Router& router, std::string_view description) {
   *document = make_openapi(router, description);
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -8,7 +8,7 @@
 #include "common/function_ref.h"
 #include "services/http.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 // A JSON object in a request or response. In requests, also in nested objects, fields that are not listed are
 // rejected (request_check.h).
@@ -44,4 +44,4 @@ std::string make_openapi(const Router& router, std::string_view description = {}
 // routes. An empty description stands for that of a broker.
 void add_openapi_route(Router& router, std::string_view description = {});
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

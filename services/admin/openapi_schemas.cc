@@ -3,7 +3,7 @@
 #include "common/assert.h"
 #include "services/admin/openapi.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 constexpr std::string_view kConfigFields =
@@ -481,4 +481,4 @@ void for_each_field(const SchemaRow& row, FunctionRef<void(const SchemaField&)> 
   }
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

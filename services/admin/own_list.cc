@@ -2,7 +2,7 @@
 
 #include "services/admin/list.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 Route own_list(Route route, const Json& head, std::function<std::vector<OwnItem>()> items) {
   route.handler = [fields = std::make_shared<const Json>(head), items = std::move(items)](
@@ -15,4 +15,4 @@ Route own_list(Route route, const Json& head, std::function<std::vector<OwnItem>
   return route;
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

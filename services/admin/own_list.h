@@ -10,7 +10,7 @@
 #include "common/encoding/json.h"
 #include "services/http.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 // The name and the number identify it. `json` is called when the client is ready for the item.
 struct OwnItem {
@@ -22,4 +22,4 @@ struct OwnItem {
 // Gives `route` its handler and its parameters. `head`: the fields besides data and metadata; at least kind.
 Route own_list(Route route, const json::Value& head, std::function<std::vector<OwnItem>()> items);
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -9,7 +9,7 @@
 #include "services/admin/json.h"
 #include "services/admin/openapi.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 constexpr std::size_t kShownNameBytes = 80;  // of the client's names in messages
@@ -140,4 +140,4 @@ Result<JsonBody, Response> checked_body(std::string sent, std::string_view schem
   return std::move(*body);
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -5,10 +5,10 @@
 
 #include "services/admin/json.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 // Rejects a body that is not valid JSON, and fields, at any depth, that the schema does not list. The route
 // checks types and ranges of known fields.
 Result<JsonBody, Response> checked_body(std::string sent, std::string_view schema_name, bool is_stream);
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -3,7 +3,7 @@
 #include "services/admin/list.h"
 #include "services/admin/request_check.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 // Long enough for the first request of a cluster to a coordinator, which creates the coordinator's topic.
@@ -133,4 +133,4 @@ const Rows& all_rows() {
   return kAll;
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

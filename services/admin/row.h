@@ -6,7 +6,7 @@
 #include "services/admin/job.h"
 #include "services/route_row.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 // What few routes need.
 struct RowTraits {
@@ -60,4 +60,4 @@ Rows summary_rows();
 Rows transaction_rows();
 }  // namespace operations
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -2,7 +2,7 @@
 
 #include "services/admin/cluster/survey/watch.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 Service::Service(ServiceParts parts)
     : ServiceParts(parts),
@@ -18,4 +18,4 @@ void Service::run(std::chrono::milliseconds timeout, std::move_only_function<voi
   });
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

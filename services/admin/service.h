@@ -23,7 +23,7 @@ namespace barnabas::client {
 class RegistryClient;
 }
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 namespace cluster {
 class Watch;
@@ -106,4 +106,4 @@ class Service : public ServiceParts, public std::enable_shared_from_this<Service
   using ServiceParts::schemas;
 };
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -5,7 +5,7 @@
 #include "common/strings/iso_time.h"
 #include "common/strings/text.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 std::string format_time(std::int64_t ms) {
   const std::chrono::milliseconds time(ms);
@@ -21,4 +21,4 @@ std::optional<std::int64_t> parse_time(std::string_view text) {
   return (*time->day * 86'400 + *time->second - *time->zone) * 1000 + time->fraction_in(3);
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 // "2021-02-05T19:14:42.123Z"
 std::string format_time(std::int64_t ms_since_1970);
@@ -14,4 +14,4 @@ std::string format_time(std::int64_t ms_since_1970);
 // since 1970 as a number.
 std::optional<std::int64_t> parse_time(std::string_view text);
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -1,6 +1,6 @@
 #include "services/admin/workers.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 thread_local Workers* place_owner = nullptr;  // null unless the thread's task has a place
@@ -66,4 +66,4 @@ void Workers::pass_place() {
   start(std::move(next));
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

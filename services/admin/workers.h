@@ -13,7 +13,7 @@
 #include "common/resources/memory_shares.h"
 #include "common/resources/work_queue.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 // Runs tasks in their order, eight at a time. A task that waits for a slow broker gives its place to the next
 // one, so that broker does not hold up the requests that do not need it. So does a task that turns out to be
@@ -56,4 +56,4 @@ class Workers {
       std::clamp(shares::kWaitingRoutes.size() >> 20, 4 * kPlaces, work::kRoutes.threads))};
 };
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -4,7 +4,7 @@
 #include <span>
 #include <string_view>
 
-namespace barnabas::admin::console {
+namespace barnabas::services::console {
 
 struct File {
   std::string_view name;  // "views/topics.js"
@@ -13,4 +13,4 @@ struct File {
 
 std::span<const File> files();
 
-}  // namespace barnabas::admin::console
+}  // namespace barnabas::services::console

@@ -5,7 +5,7 @@
 #include "common/strings/text.h"
 #include "services/console/files.h"
 
-namespace barnabas::admin::console {
+namespace barnabas::services::console {
 namespace {
 
 // With trusted types and no policy, the browser refuses every way of turning text into markup or code.
@@ -68,4 +68,4 @@ void add_routes(Router& router) {
   add("/console/{folder}/{file}", "getConsoleModule", "A file of the console.", send_file, "*/*");
 }
 
-}  // namespace barnabas::admin::console
+}  // namespace barnabas::services::console

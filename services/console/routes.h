@@ -3,7 +3,7 @@
 
 #include "services/http.h"
 
-namespace barnabas::admin::console {
+namespace barnabas::services::console {
 
 // /console/ and the files below it. They contain no data of the cluster.
 void add_routes(Router& router);
@@ -15,4 +15,4 @@ Response redirect();
 // The address of the console for that of a listener; a wildcard address becomes localhost.
 std::string url_of(std::string_view listener);
 
-}  // namespace barnabas::admin::console
+}  // namespace barnabas::services::console

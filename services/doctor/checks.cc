@@ -13,7 +13,7 @@
 #include "services/doctor/client_rules.h"
 #include "services/doctor/rules.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 namespace {
 
 template <class Map>
@@ -256,4 +256,4 @@ std::span<const Check> all_checks() {
   return kChecks;
 }
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

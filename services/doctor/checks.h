@@ -10,7 +10,7 @@
 #include "services/admin/job.h"
 #include "services/doctor/finding.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 
 inline constexpr std::size_t kFindingsPerCheck = 20;
 // A broker that hangs must leave time for the other checks.
@@ -37,4 +37,4 @@ std::span<const Check> all_checks();
 Findings check_groups(Job& job, const Examination& known);
 Findings check_names(Job& job, const Examination& known);
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

@@ -9,7 +9,7 @@
 #include "security/operation.h"
 #include "services/doctor/wording.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 namespace {
 
 using Kind = ClientEvent::Kind;
@@ -265,4 +265,4 @@ Findings refused_clients(std::span<const ClientEvent> events,
   return findings;
 }
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

@@ -9,7 +9,7 @@
 #include "common/monitoring/client_events.h"
 #include "services/doctor/finding.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 
 Findings missed_addresses(std::span<const ClientEvent> events, std::int64_t now_ms);
 
@@ -19,4 +19,4 @@ Findings missed_addresses(std::span<const ClientEvent> events, std::int64_t now_
 Findings refused_clients(std::span<const ClientEvent> events,
                          const std::map<std::string, std::int64_t>& size_limits, std::int64_t now_ms);
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

@@ -4,7 +4,7 @@
 #include <map>
 #include <numeric>
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 namespace {
 
 bool stands_for(const Cause& cause, const Finding& finding) {
@@ -54,4 +54,4 @@ std::vector<Diagnosis> diagnose(Findings findings) {
   return all;
 }
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 
 // Stands for the findings of this check that have the given fields.
 struct Cause {
@@ -45,4 +45,4 @@ struct Diagnosis {
 // stays.
 std::vector<Diagnosis> diagnose(Findings findings);
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

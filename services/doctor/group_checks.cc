@@ -8,7 +8,7 @@
 #include "services/doctor/group_rules.h"
 #include "services/doctor/name_rules.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 namespace {
 
 using CausesByGroup = std::map<std::string, std::vector<ClientEvent>>;
@@ -210,4 +210,4 @@ Findings check_names(Job& job, const Examination& known) {
   return findings;
 }
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

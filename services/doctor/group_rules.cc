@@ -7,7 +7,7 @@
 #include "common/strings/text.h"
 #include "services/doctor/wording.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 namespace {
 
 using cluster::PartitionProgress;
@@ -531,4 +531,4 @@ Findings group_findings(const GroupFacts& facts) {
   return findings;
 }
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

@@ -10,7 +10,7 @@
 #include "services/admin/cluster/survey/progress.h"
 #include "services/doctor/finding.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 
 struct GroupFacts {
   const Group& group;                      // as it is now
@@ -42,4 +42,4 @@ Findings waiting_readers(const GroupFacts& facts);
 // Those of all rules above.
 Findings group_findings(const GroupFacts& facts);
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

@@ -9,7 +9,7 @@
 #include "common/strings/text.h"
 #include "services/doctor/wording.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 namespace {
 
 constexpr std::size_t kComparedMax = 100;
@@ -178,4 +178,4 @@ Findings unknown_topics(std::span<const ClientEvent> events, std::span<const Sub
   return findings;
 }
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

@@ -11,7 +11,7 @@
 #include "services/admin/model.h"
 #include "services/doctor/finding.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 
 // Whether two names differ by a slip, as opposed to by a number or by a short tag such as "eu".
 bool looks_like_typo(std::string_view name, std::string_view other);
@@ -32,4 +32,4 @@ struct Subscription {
 Findings unknown_topics(std::span<const ClientEvent> events, std::span<const Subscription> subscriptions,
                         std::span<const Topic> topics, std::int64_t now_ms, std::int64_t patience_ms);
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

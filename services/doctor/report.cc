@@ -6,7 +6,7 @@
 #include "common/strings/text.h"
 #include "services/admin/json.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 namespace {
 
 // Clients choose their ids, and a terminal would obey control characters in them.
@@ -115,4 +115,4 @@ Result<Report, std::string> make_report(const Get& get, const std::string& query
   }
 }
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

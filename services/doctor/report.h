@@ -6,7 +6,7 @@
 
 #include "common/result.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 
 struct Reply {
   int status = 0;
@@ -24,4 +24,4 @@ struct Report {
 // Asks for the findings in each cluster of an endpoint. `query` is empty or begins with "?".
 Result<Report, std::string> make_report(const Get& get, const std::string& query);
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

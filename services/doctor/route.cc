@@ -6,7 +6,7 @@
 #include "services/admin/row.h"
 #include "services/doctor/checks.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 namespace {
 
 constexpr std::int64_t kPatienceSeconds = 120, kPatienceSecondsMax = 3600;
@@ -89,9 +89,9 @@ Json examine(Job& job) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 Rows doctor_rows() {
   return {
@@ -103,4 +103,4 @@ Rows doctor_rows() {
             "default."}})};
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

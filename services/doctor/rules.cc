@@ -7,7 +7,7 @@
 #include "common/strings/text.h"
 #include "services/doctor/wording.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 namespace {
 
 constexpr std::int64_t kMiB = 1 << 20;
@@ -340,4 +340,4 @@ std::optional<Finding> blocking_transaction(const OpenTransaction& open, std::in
       .transactional_id = open.id};
 }
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

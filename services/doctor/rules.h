@@ -17,7 +17,7 @@
 #include "services/admin/cluster/survey/observations.h"
 #include "services/doctor/finding.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 
 // `address`: none if the cluster does not list its fenced brokers.
 Finding dead_broker(std::int32_t broker_id, const std::optional<client::Address>& address,
@@ -62,4 +62,4 @@ struct OpenTransaction {
 std::optional<Finding> blocking_transaction(const OpenTransaction& open, std::int64_t now_ms,
                                             std::int64_t patience_ms);
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

@@ -4,7 +4,7 @@
 
 #include "common/strings/text.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 
 std::string counted(std::int64_t count, std::string_view noun) {
   return concat(count, " ", noun, count == 1 ? "" : "s");
@@ -30,4 +30,4 @@ std::string client_text(std::string_view client_id, std::string_view host) {
   return concat(client_id.empty() ? "A client without an id" : client_id, " at ", plain_host(host));
 }
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

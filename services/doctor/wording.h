@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 
 inline constexpr std::int64_t kMinuteMs = 60'000;
 
@@ -19,4 +19,4 @@ std::string_view plain_host(std::string_view host);
 bool is_of_node(std::string_view client_id);
 std::string client_text(std::string_view client_id, std::string_view host);
 
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

@@ -13,7 +13,7 @@
 #include "services/admin/api.h"
 #include "services/fuzz/no_cluster.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 void answer(const Router& router, http::RequestHead head, std::string_view target, std::string body) {
@@ -27,10 +27,10 @@ void answer(const Router& router, http::RequestHead head, std::string_view targe
 }
 
 }  // namespace
-}  // namespace barnabas::admin
+}  // namespace barnabas::services
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace barnabas::admin;  // NOLINT: one short program
+  using namespace barnabas::services;  // NOLINT: one short program
   namespace beast = boost::beast;
   namespace http = boost::beast::http;
   static Workers workers;

@@ -3,7 +3,7 @@
 
 #include "services/admin/service.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 class NoCluster final : public client::Sender, public Node {
  public:
@@ -32,4 +32,4 @@ inline std::shared_ptr<Service> service_without_cluster(
       ServiceParts{.sender = none, .workers = &workers, .node = none, .schemas = std::move(schemas)});
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

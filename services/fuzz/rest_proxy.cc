@@ -11,7 +11,7 @@
 #include "services/fuzz/no_cluster.h"
 #include "services/rest_proxy/formats.h"
 
-namespace barnabas::admin::rest {
+namespace barnabas::services::rest_proxy {
 namespace {
 
 Result<http::Response, std::string> any_schema(const std::string&, const std::string& target,
@@ -48,17 +48,18 @@ void ask(const RestProxy& proxy, const Parts& parts, std::string_view line) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin::rest
+}  // namespace barnabas::services::rest_proxy
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace barnabas;
-  admin::Workers workers;
-  const auto service = admin::service_without_cluster(
-      workers, std::make_shared<client::RegistryClient>(admin::rest::any_schema));
-  const admin::rest::Parts parts{.service = *service,
-                                 .connect = [sender = service->sender] { return sender; }};
-  const admin::rest::RestProxy proxy(parts);
-  for (const std::string& line : split(as_text({data, size}), '\n')) admin::rest::ask(proxy, parts, line);
+  services::Workers workers;
+  const auto service = services::service_without_cluster(
+      workers, std::make_shared<client::RegistryClient>(services::rest_proxy::any_schema));
+  const services::rest_proxy::Parts parts{.service = *service,
+                                          .connect = [sender = service->sender] { return sender; }};
+  const services::rest_proxy::RestProxy proxy(parts);
+  for (const std::string& line : split(as_text({data, size}), '\n'))
+    services::rest_proxy::ask(proxy, parts, line);
   workers.stop();
   return 0;
 }

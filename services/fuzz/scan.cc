@@ -11,11 +11,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace barnabas;  // NOLINT: one short program
   const std::string_view input = as_text({data, size});
   const std::string filter(input.substr(0, input.find('\n')));
-  const admin::Record record{.value = Buffer(data + std::min(filter.size() + 1, size), data + size)};
-  if (const auto holds = admin::scan::parse_condition(filter)) (*holds)(record);
-  const bool is_found = admin::scan::TextSearch({.text = filter, .ignore_case = true}).matches(record);
+  const services::Record record{.value = Buffer(data + std::min(filter.size() + 1, size), data + size)};
+  if (const auto holds = services::scan::parse_condition(filter)) (*holds)(record);
+  const bool is_found = services::scan::TextSearch({.text = filter, .ignore_case = true}).matches(record);
   if (!is_found && as_text(*record.value).contains(filter)) __builtin_trap();
-  if (const auto text = admin::scan::message_pack_json(*record.value); text && !json::is_valid(*text))
+  if (const auto text = services::scan::message_pack_json(*record.value); text && !json::is_valid(*text))
     __builtin_trap();
   return 0;
 }

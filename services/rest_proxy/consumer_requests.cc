@@ -12,7 +12,7 @@
 #include "services/admin/cluster/errors.h"
 #include "services/admin/time_text.h"
 
-namespace barnabas::admin::rest {
+namespace barnabas::services::rest_proxy {
 namespace {
 
 using security::Operation;
@@ -371,4 +371,4 @@ void serve_consumer(const ConsumerRoute& route, Consumer& consumer, const Reques
   route.run({consumer, *consumer.instance, request, arrived, rights, std::move(*body), std::move(responder)});
 }
 
-}  // namespace barnabas::admin::rest
+}  // namespace barnabas::services::rest_proxy

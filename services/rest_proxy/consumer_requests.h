@@ -8,7 +8,7 @@
 #include "services/rest_proxy/formats.h"
 #include "services/rest_proxy/instance.h"
 
-namespace barnabas::admin::rest {
+namespace barnabas::services::rest_proxy {
 
 struct Consumer {
   const Parts& parts;
@@ -39,4 +39,4 @@ std::span<const ConsumerRoute> consumer_routes();
 void serve_consumer(const ConsumerRoute& route, Consumer& consumer, const RequestPtr& request,
                     Instance::Time arrived, Responder responder);
 
-}  // namespace barnabas::admin::rest
+}  // namespace barnabas::services::rest_proxy

@@ -7,7 +7,7 @@
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
 
-namespace barnabas::admin::rest {
+namespace barnabas::services::rest_proxy {
 namespace {
 
 const Logger consumers_logger("admin.RestProxy");
@@ -219,4 +219,4 @@ void Consumers::stop() {
   entries_.clear();
 }
 
-}  // namespace barnabas::admin::rest
+}  // namespace barnabas::services::rest_proxy

@@ -10,7 +10,7 @@
 #include "common/resources/work_queue.h"
 #include "services/rest_proxy/consumer_requests.h"
 
-namespace barnabas::admin::rest {
+namespace barnabas::services::rest_proxy {
 
 // The table of instances. It belongs to a thread of its own, which starts with the first consumer.
 class Consumers {
@@ -50,4 +50,4 @@ class Consumers {
   bool is_stopped_ = false;  // of the stopping thread
 };
 
-}  // namespace barnabas::admin::rest
+}  // namespace barnabas::services::rest_proxy

@@ -5,7 +5,7 @@
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
 
-namespace barnabas::admin::rest {
+namespace barnabas::services::rest_proxy {
 namespace {
 
 struct FormatRow {
@@ -133,4 +133,4 @@ Checked<std::string> decode(CallerSchemas& schemas, Format format, ByteView byte
   return std::move(*text);
 }
 
-}  // namespace barnabas::admin::rest
+}  // namespace barnabas::services::rest_proxy

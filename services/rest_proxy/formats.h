@@ -9,7 +9,7 @@
 #include "services/admin/caller_schemas.h"
 #include "services/rest_proxy/wire.h"
 
-namespace barnabas::admin::rest {
+namespace barnabas::services::rest_proxy {
 
 enum class Format : std::uint8_t { kBinary, kJson, kAvro, kJsonSchema, kProtobuf };
 
@@ -36,4 +36,4 @@ Checked<Buffer> encode(Conversions& conversions, Format format,
 Checked<std::string> decode(CallerSchemas& schemas, Format format, ByteView bytes,
                             const std::optional<Buffer>& header, std::string_view subject);
 
-}  // namespace barnabas::admin::rest
+}  // namespace barnabas::services::rest_proxy

@@ -7,7 +7,7 @@
 #include "common/strings/text.h"
 #include "serde/framing.h"
 
-namespace barnabas::admin::rest {
+namespace barnabas::services::rest_proxy {
 namespace {
 
 using client::Error;
@@ -382,4 +382,4 @@ void Instance::delivered(const Positions& unsent) {
   undelivered_.clear();
 }
 
-}  // namespace barnabas::admin::rest
+}  // namespace barnabas::services::rest_proxy

@@ -13,7 +13,7 @@
 #include "client/consumer/classic_driver.h"
 #include "client/consumer/consumer.h"
 
-namespace barnabas::admin::rest {
+namespace barnabas::services::rest_proxy {
 
 struct ConsumedRecord {
   // A key or a value.
@@ -125,4 +125,4 @@ class Instance : public std::enable_shared_from_this<Instance>, private client::
   client::Positions committed_;
 };
 
-}  // namespace barnabas::admin::rest
+}  // namespace barnabas::services::rest_proxy

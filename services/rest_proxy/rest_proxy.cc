@@ -4,7 +4,7 @@
 #include "services/rest_proxy/consumers.h"
 #include "services/rest_proxy/topics.h"
 
-namespace barnabas::admin::rest {
+namespace barnabas::services::rest_proxy {
 
 RestProxy::RestProxy(Parts parts)
     : parts_(std::move(parts)), consumers_(std::make_unique<Consumers>(parts_)) {
@@ -31,4 +31,4 @@ void RestProxy::stop() {
   consumers_->stop();
 }
 
-}  // namespace barnabas::admin::rest
+}  // namespace barnabas::services::rest_proxy

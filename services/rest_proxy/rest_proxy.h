@@ -12,7 +12,7 @@
 #include "services/admin/service.h"
 #include "services/http.h"
 
-namespace barnabas::admin::rest {
+namespace barnabas::services::rest_proxy {
 
 // For the server: each consumer may keep a connection while it polls.
 inline constexpr std::size_t kConnectionsMax = 1200;
@@ -57,4 +57,4 @@ class RestProxy {
   Router router_;
 };
 
-}  // namespace barnabas::admin::rest
+}  // namespace barnabas::services::rest_proxy

@@ -12,7 +12,7 @@
 #include "services/admin/service.h"
 #include "services/rest_proxy/formats.h"
 
-namespace barnabas::admin::rest {
+namespace barnabas::services::rest_proxy {
 namespace {
 
 using cluster::OffsetSearch;
@@ -344,4 +344,4 @@ void add_topic_routes(Router& router, const Parts& parts) {
               std::bind_front(serve_topic_route, std::cref(parts), std::cref(route)));
 }
 
-}  // namespace barnabas::admin::rest
+}  // namespace barnabas::services::rest_proxy

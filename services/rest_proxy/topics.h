@@ -3,9 +3,9 @@
 
 #include "services/rest_proxy/rest_proxy.h"
 
-namespace barnabas::admin::rest {
+namespace barnabas::services::rest_proxy {
 
 // `parts` outlives the router.
 void add_topic_routes(Router& router, const Parts& parts);
 
-}  // namespace barnabas::admin::rest
+}  // namespace barnabas::services::rest_proxy

@@ -5,7 +5,7 @@
 #include "common/strings/text.h"
 #include "services/admin/cluster/errors.h"
 
-namespace barnabas::admin::rest {
+namespace barnabas::services::rest_proxy {
 namespace {
 
 std::string media_type_for(const Request& request) {
@@ -93,4 +93,4 @@ Checked<void> UserRights::require(const Right& right, std::string_view name) con
                         name, "."));
 }
 
-}  // namespace barnabas::admin::rest
+}  // namespace barnabas::services::rest_proxy

@@ -9,7 +9,7 @@
 #include "services/rest_proxy/rest_proxy.h"
 #include "services/route_row.h"
 
-namespace barnabas::admin::rest {
+namespace barnabas::services::rest_proxy {
 
 // The values of error_code. The first three digits are the status.
 enum class Code : std::uint16_t {
@@ -61,4 +61,4 @@ class UserRights : public Rights {
   Checked<void> require(const Right& right, std::string_view name) const;
 };
 
-}  // namespace barnabas::admin::rest
+}  // namespace barnabas::services::rest_proxy

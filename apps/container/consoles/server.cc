@@ -79,7 +79,7 @@ http::Handler leading_to(const std::string& location) {
 }
 
 void show_root(const RequestPtr& request, Responder responder) {
-  if (admin::console::wants_page(*request)) return responder.send(admin::console::redirect());
+  if (services::console::wants_page(*request)) return responder.send(services::console::redirect());
   responder.send({.body = R"({"kind":"BarnabasConsole"})", .headers = {{"Vary", "Accept"}}});
 }
 
@@ -152,7 +152,7 @@ class Site {
 
   void add_pages() {
     http::Router pages;
-    admin::console::add_routes(pages);
+    services::console::add_routes(pages);
     for (const http::Route& route : pages.routes()) add(all_, route);
     add(all_, http::open_route("/", show_root));
     // The first pages of AKHQ, kafka-ui and Redpanda Console, for bookmarks and health checks.
@@ -167,7 +167,7 @@ class Site {
 
   void add_cluster_routes() {
     http::Router table;
-    admin::add_resource_routes(table, [this](admin::Serve serve) -> http::Handler {
+    services::add_resource_routes(table, [this](services::Serve serve) -> http::Handler {
       return [this, serve = std::move(serve)](const RequestPtr& request, Responder responder) {
         serve(clusters_[*index_of(*request)].service(), request, std::move(responder));
       };
@@ -282,7 +282,7 @@ int serve(const Settings& settings, const std::function<void(const std::vector<s
     const auto second = has_second ? listen(settings, settings.health_port, site.probes()) : nullptr;
     on_ready(server->addresses());
     console_logger.info("The console is at ",
-                        admin::console::url_of(server->addresses().front() + settings.context_path));
+                        services::console::url_of(server->addresses().front() + settings.context_path));
     signals.started();
     signals.wait();
     return EXIT_SUCCESS;

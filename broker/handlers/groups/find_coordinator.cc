@@ -86,7 +86,7 @@ Coordinator find(const controller::MetadataImage& image, const AdvertisedAddress
   const auto topic = image.topic(kind.topic);
   if (topic == nullptr || topic->partition_count() == 0) return unavailable(key);
   const auto* partition =
-      topic->partition(coordination::coordinator_partition(*normal_key, topic->partition_count()));
+      topic->partition(coordinators::coordinator_partition(*normal_key, topic->partition_count()));
   const auto* broker = partition != nullptr ? image.broker(partition->leader) : nullptr;
   const auto* endpoint = broker != nullptr && broker->active() ? broker->endpoint(client.listener) : nullptr;
   if (endpoint == nullptr) return unavailable(key);

@@ -9,8 +9,8 @@ void handle_list_groups(const dispatch::RequestContext& context, groups::GroupCo
                         protocol::ListGroupsRequest&& request,
                         dispatch::Reply<protocol::ListGroupsResponse> reply) {
   groups::GroupFilter filter;
-  for (const std::string& state : request.states_filter) filter.states.push_back(coordination::folded(state));
-  for (const std::string& type : request.types_filter) filter.types.push_back(coordination::folded(type));
+  for (const std::string& state : request.states_filter) filter.states.push_back(coordinators::folded(state));
+  for (const std::string& type : request.types_filter) filter.types.push_back(coordinators::folded(type));
   const Access access(context);
   const bool sees_all = access.allows_cluster(Operation::kDescribe, Audit::kAllowed);
   groups.list(

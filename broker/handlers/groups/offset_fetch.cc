@@ -191,7 +191,7 @@ void handle_offset_fetch(const dispatch::RequestContext& context, groups::GroupC
   }
   merge_repeats(request.groups);
   std::vector<OffsetFetchResponse::OffsetFetchResponseGroup> empty(request.groups.size());
-  const auto gathering = std::make_shared<coordination::Gathering<decltype(empty)>>(
+  const auto gathering = std::make_shared<coordinators::Gathering<decltype(empty)>>(
       std::move(empty), request.groups.size(), [reply = std::move(reply)](auto&& all) mutable {
         OffsetFetchResponse response;
         response.groups = std::move(all);

@@ -80,7 +80,7 @@ void handle_delete_records(const dispatch::RequestContext& context, const Partit
         result.error_code = protocol::wire(deleted.error());
     }
   }
-  const auto gathering = std::make_shared<coordination::Gathering<protocol::DeleteRecordsResponse>>(
+  const auto gathering = std::make_shared<coordinators::Gathering<protocol::DeleteRecordsResponse>>(
       std::move(response), waiting.size(),
       [reply = std::move(reply)](protocol::DeleteRecordsResponse&& whole) mutable { reply.send(whole); });
   if (waiting.empty()) return;

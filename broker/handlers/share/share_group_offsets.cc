@@ -12,8 +12,8 @@
 namespace barnabas::broker {
 namespace {
 
-using coordination::Answerer;
-using coordination::Gathering;
+using coordinators::Answerer;
+using coordinators::Gathering;
 using protocol::AlterShareGroupOffsetsRequest;
 using protocol::AlterShareGroupOffsetsResponse;
 using protocol::DeleteShareGroupOffsetsRequest;

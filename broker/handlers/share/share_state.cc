@@ -9,7 +9,7 @@
 namespace barnabas::broker {
 namespace {
 
-using coordination::Answerer;
+using coordinators::Answerer;
 using share::PartitionState;
 using share::Persister;
 using share::SharePartitionKey;
@@ -94,7 +94,7 @@ void answer_partitions(Request&& request, dispatch::Reply<Response> reply, Ask a
   std::size_t count = 0;
   for (const auto& topic : request.topics) count += topic.partitions.size();
   const auto kept = std::make_shared<Request>(std::move(request));
-  const auto gathering = std::make_shared<coordination::Gathering<std::vector<Answer>>>(
+  const auto gathering = std::make_shared<coordinators::Gathering<std::vector<Answer>>>(
       std::vector<Answer>(count), count,
       [kept, reply = std::move(reply)](std::vector<Answer>&& answers) mutable {
         reply.send(state_response_of<Response, Answer>(*kept, answers));

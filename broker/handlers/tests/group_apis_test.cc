@@ -181,7 +181,7 @@ class GroupApisTest : public ::testing::Test {
   ManualClock clock_;
   VirtualScheduler scheduler_{clock_};
   std::unique_ptr<Random> random_ = seeded_random(5);
-  coordination::MemoryLog log_;
+  coordinators::MemoryLog log_;
   groups::GroupCoordinator groups_{
       {.offsets_topic_partitions = kOffsetsPartitions}, clock_, *random_, scheduler_, log_};
   MetadataWorld world_;

@@ -116,8 +116,8 @@ TEST_F(GroupCommitted, FailedSyncIsNotAcknowledged) {
 TEST_F(GroupCommitted, CoordinatorRecordsCommitAfterSync) {
   PartitionLog log(partitions, world.clock, "orders", 0);
   std::optional<ErrorCode> committed;
-  coordination::LogBatch batch;
-  const std::vector<coordination::EncodedRecord> records{{Buffer{'k'}, Buffer{'v'}}};
+  coordinators::LogBatch batch;
+  const std::vector<coordinators::EncodedRecord> records{{Buffer{'k'}, Buffer{'v'}}};
   batch.records = records;
   const auto first =
       log.append(0, partition(0).leader_epoch(), batch, 1000, [&](ErrorCode error) { committed = error; });

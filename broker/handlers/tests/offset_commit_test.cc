@@ -56,7 +56,7 @@ class OffsetCommitTopicIds : public ::testing::Test {
 
   testing::PartitionWorld world;
   MetadataCache metadata;
-  coordination::MemoryLog log;
+  coordinators::MemoryLog log;
   groups::GroupCoordinator groups{
       {.offsets_topic_partitions = 1}, world.clock, *world.random, world.scheduler, log};
   dispatch::ApiTable apis;

@@ -46,7 +46,7 @@ constexpr std::int32_t kShareGroupPartitions = 3;
 class MemoryPersister final : public share::Persister {
  public:
   template <class Answer>
-  using Answerer = coordination::Answerer<Answer>;
+  using Answerer = coordinators::Answerer<Answer>;
   using Place = std::tuple<std::string, Uuid, std::int32_t>;
 
   void initialize(SharePartitionKey key, std::int32_t state_epoch, std::int64_t start_offset,
@@ -165,7 +165,7 @@ class ShareGroupApis : public ::testing::Test {
   }
 
   testing::PartitionWorld world_;
-  coordination::MemoryLog log_;
+  coordinators::MemoryLog log_;
   groups::GroupCoordinator groups_{{.offsets_topic_partitions = kShareGroupPartitions},
                                    world_.clock,
                                    *world_.random,

@@ -127,7 +127,7 @@ class StreamsGroupApis : public ::testing::Test {
   }
 
   testing::PartitionWorld world_;
-  coordination::MemoryLog log_;
+  coordinators::MemoryLog log_;
   groups::GroupCoordinator groups_{
       {.offsets_topic_partitions = kStreamsPartitions}, world_.clock, *world_.random, world_.scheduler, log_};
   MetadataCache metadata_;

@@ -187,7 +187,7 @@ class TransactionApis : public ::testing::Test {
   std::unique_ptr<dispatch::testing::Caller> caller;
 
  private:
-  coordination::MemoryLog groups_log_;
+  coordinators::MemoryLog groups_log_;
   std::unique_ptr<PartitionLog> log_;
   std::unique_ptr<MarkerWriter> markers_;
   std::unique_ptr<dispatch::ApiTable> apis_;

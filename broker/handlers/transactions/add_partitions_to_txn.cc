@@ -126,7 +126,7 @@ void handle_add_partitions_to_txn(const dispatch::RequestContext& context,
   auto wanted = transactions_of(std::move(request), version);
   std::vector<Asked> parts;
   for (const auto& one : wanted) parts.push_back({one.transactional_id, {}});
-  const auto gathering = std::make_shared<coordination::Gathering<std::vector<Asked>>>(
+  const auto gathering = std::make_shared<coordinators::Gathering<std::vector<Asked>>>(
       std::move(parts), wanted.size(),
       [reply = std::move(reply), version](std::vector<Asked>&& asked) mutable {
         reply.send(response_of(std::move(asked), version));

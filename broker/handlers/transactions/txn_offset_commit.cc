@@ -148,7 +148,7 @@ void handle_txn_offset_commit(const dispatch::RequestContext& context, TxnOffset
        reply = std::move(reply)](std::vector<TransactionVerifier::Verdict> verdicts) mutable {
         const auto& verdict = verdicts.front();
         if (verdict.error != ErrorCode::kNone)
-          return answer(commit, {.error = coordination::coordinator_error(verdict.error)}, reply);
+          return answer(commit, {.error = coordinators::coordinator_error(verdict.error)}, reply);
         commit.command.guard = verdict.guard;
         auto command = std::move(commit.command);
         groups.commit_in_transaction(

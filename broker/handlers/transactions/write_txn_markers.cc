@@ -94,7 +94,7 @@ void handle_write_txn_markers(const dispatch::RequestContext& context, const Mar
   const bool may_write = access.allows_cluster(Operation::kAlter, Audit::kAllowed) ||
                          access.allows_cluster(Operation::kClusterAction);
   const auto kept = std::make_shared<const WriteTxnMarkersRequest>(std::move(request));
-  const auto gathering = std::make_shared<coordination::Gathering<std::vector<Results>>>(
+  const auto gathering = std::make_shared<coordinators::Gathering<std::vector<Results>>>(
       std::vector<Results>(kept->markers.size()), kept->markers.size(),
       [kept, reply = std::move(reply)](std::vector<Results>&& all) mutable {
         reply.send(response_of(*kept, std::move(all)));

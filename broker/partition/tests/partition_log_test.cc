@@ -11,7 +11,7 @@ namespace {
 
 // Records the replay: "a" is a record, "a@7" a transactional record of producer 7, "C7" and "A7" its markers,
 // "!" corruption.
-class Notes final : public coordination::CoordinatorLogReader {
+class Notes final : public coordinators::CoordinatorLogReader {
  public:
   void on_record(std::int64_t, std::int64_t producer_id, ByteView key, std::optional<ByteView>) override {
     seen.emplace_back(as_text(key));
@@ -29,7 +29,7 @@ class DamagedLog : public ::testing::Test {
  protected:
   void SetUp() override { world.create_topic("state", 1); }
   void append(const std::string& key, std::int64_t producer_id = -1) {
-    const coordination::EncodedRecord record{Buffer(key.begin(), key.end()), std::nullopt};
+    const coordinators::EncodedRecord record{Buffer(key.begin(), key.end()), std::nullopt};
     const auto producer_epoch = static_cast<std::int16_t>(producer_id < 0 ? -1 : 0);
     ASSERT_TRUE(log.append(0, epoch(), {{&record, 1}, producer_id, producer_epoch, {}}, 0, [](auto) {}));
   }

@@ -25,21 +25,21 @@ using protocol::ErrorCode;
 class LockedPersister final : public Persister {
  public:
   void initialize(SharePartitionKey key, std::int32_t state_epoch, std::int64_t start_offset,
-                  coordination::Answerer<StateResult> answerer) override {
+                  coordinators::Answerer<StateResult> answerer) override {
     const std::scoped_lock lock(mutex_);
     kept.initialize(std::move(key), state_epoch, start_offset, std::move(answerer));
   }
   void read(SharePartitionKey key, std::int32_t leader_epoch,
-            coordination::Answerer<PartitionState> answerer) override {
+            coordinators::Answerer<PartitionState> answerer) override {
     const std::scoped_lock lock(mutex_);
     kept.read(std::move(key), leader_epoch, std::move(answerer));
   }
   void read_summary(SharePartitionKey key, std::int32_t leader_epoch,
-                    coordination::Answerer<StateSummary> answerer) override {
+                    coordinators::Answerer<StateSummary> answerer) override {
     const std::scoped_lock lock(mutex_);
     kept.read_summary(std::move(key), leader_epoch, std::move(answerer));
   }
-  void write(SharePartitionKey key, StateWrite state, coordination::Answerer<StateResult> answerer) override {
+  void write(SharePartitionKey key, StateWrite state, coordinators::Answerer<StateResult> answerer) override {
     StateResult told;
     {
       const std::scoped_lock lock(mutex_);
@@ -47,7 +47,7 @@ class LockedPersister final : public Persister {
     }
     answerer(std::move(told));
   }
-  void remove(SharePartitionKey key, coordination::Answerer<StateResult> answerer) override {
+  void remove(SharePartitionKey key, coordinators::Answerer<StateResult> answerer) override {
     const std::scoped_lock lock(mutex_);
     kept.remove(std::move(key), std::move(answerer));
   }

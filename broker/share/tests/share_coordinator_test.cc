@@ -46,7 +46,7 @@ class ShareCoordinatorTest : public ::testing::Test {
   }
   // Returns an answerer that stores the response in `place`.
   template <class Answer>
-  static coordination::Answerer<Answer> into(std::optional<Answer>& place) {
+  static coordinators::Answerer<Answer> into(std::optional<Answer>& place) {
     return [&place](Answer&& answer) { place = std::move(answer); };
   }
   StateResult initialize(const SharePartitionKey& of, std::int64_t start = 0) {
@@ -62,7 +62,7 @@ class ShareCoordinatorTest : public ::testing::Test {
   }
 
   broker::testing::PartitionWorld world;
-  coordination::MemoryLog log;
+  coordinators::MemoryLog log;
   ShareStateCoordinator coordinator{
       {.topic_partitions = kPartitions, .updates_per_snapshot = 0, .prune_interval_ms = 1'000},
       world.clock,

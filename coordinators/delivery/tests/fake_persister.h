@@ -40,14 +40,14 @@ class FakePersister final : public Persister {
   };
 
   void initialize(SharePartitionKey key, std::int32_t state_epoch, std::int64_t start_offset,
-                  coordination::Answerer<StateResult> answerer) override {
+                  coordinators::Answerer<StateResult> answerer) override {
     Stored& stored = states[key];
     stored.state_epoch = state_epoch;
     stored.start_offset = start_offset;
     answerer(StateResult(result));
   }
   void read(SharePartitionKey key, std::int32_t leader_epoch,
-            coordination::Answerer<PartitionState> answerer) override {
+            coordinators::Answerer<PartitionState> answerer) override {
     PartitionState state;
     state.result = result;
     Stored& stored = states[key];
@@ -59,17 +59,17 @@ class FakePersister final : public Persister {
         [answerer = std::move(answerer), state = std::move(state)]() mutable { answerer(std::move(state)); });
   }
   void read_summary(SharePartitionKey key, std::int32_t,
-                    coordination::Answerer<StateSummary> answerer) override {
+                    coordinators::Answerer<StateSummary> answerer) override {
     StateSummary summary;
     summary.start_offset = states[key].start_offset;
     answerer(std::move(summary));
   }
-  void write(SharePartitionKey key, StateWrite state, coordination::Answerer<StateResult> answerer) override {
+  void write(SharePartitionKey key, StateWrite state, coordinators::Answerer<StateResult> answerer) override {
     ++writes;
     if (result.error == protocol::ErrorCode::kNone) states[key].apply(state);
     answer([answerer = std::move(answerer), told = result]() mutable { answerer(std::move(told)); });
   }
-  void remove(SharePartitionKey key, coordination::Answerer<StateResult> answerer) override {
+  void remove(SharePartitionKey key, coordinators::Answerer<StateResult> answerer) override {
     states.erase(key);
     answerer(StateResult(result));
   }

@@ -17,7 +17,7 @@ std::optional<Message> read_embedded(ByteView bytes) {
   const auto version = load_be<std::int16_t>(bytes.data());
   if (version < 0) return std::nullopt;
   Message message;
-  if (!coordination::decode_message(bytes, message, std::min(version, Message::kMaxVersion)))
+  if (!coordinators::decode_message(bytes, message, std::min(version, Message::kMaxVersion)))
     return std::nullopt;
   return message;
 }
@@ -105,7 +105,7 @@ Buffer embedded_assignment(const TopicPartitions& partitions, ByteView subscript
       subscription.size() < 2 ? std::int16_t{0} : load_be<std::int16_t>(subscription.data());
   const std::int16_t version =
       std::clamp<std::int16_t>(said, 0, protocol::ConsumerProtocolAssignment::kMaxVersion);
-  return coordination::encode_message(version, assignment, version);
+  return coordinators::encode_message(version, assignment, version);
 }
 
 Result<Group, std::string_view> upgraded(const ClassicGroup& classic, const ClusterView& cluster,

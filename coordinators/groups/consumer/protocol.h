@@ -23,7 +23,7 @@ namespace barnabas::groups::consumer {
 inline constexpr std::string_view kGroupType = "consumer";  // the group type in ListGroups
 
 struct SoftState : GroupSoftState {
-  coordination::Deadline& regexes() { return group_timer; }  // armed until they are resolved
+  coordinators::Deadline& regexes() { return group_timer; }  // armed until they are resolved
   Timing timing;                                             // at checked_version
   std::deque<std::string> left;                              // ids of the members that left last, by request
   TopicFilter may_see;  // of the member whose heartbeat armed regexes(), as in Kafka

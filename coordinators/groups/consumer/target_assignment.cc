@@ -31,13 +31,13 @@ std::uint64_t hash_of(const TopicInfo& topic, const ClusterView& cluster) {
   bytes.push_back(kTopicHashVersion);
   put(bytes, load_be<std::int64_t>(topic.id.bytes.data()));
   put(bytes, load_be<std::int64_t>(topic.id.bytes.data() + 8));
-  put_text(bytes, coordination::utf16(topic.name));
+  put_text(bytes, coordinators::utf16(topic.name));
   put(bytes, topic.partitions);
   for (std::int32_t partition = 0; partition < topic.partitions; ++partition) {
     put(bytes, partition);
     std::vector<std::u16string> racks;
     for (const std::string& rack : cluster.racks(topic.id, partition))
-      racks.push_back(coordination::utf16(rack));
+      racks.push_back(coordinators::utf16(rack));
     std::sort(racks.begin(), racks.end());
     for (const std::u16string& rack : racks) {
       put(bytes, static_cast<std::int32_t>(rack.size()));

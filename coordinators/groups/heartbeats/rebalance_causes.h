@@ -19,13 +19,13 @@ class RebalanceCauses : public ClientEvents {
   // `client` is a member or its request. `reason` is a sentence.
   template <class Client>
   void note(Kind kind, const std::string& group_id, const Client& client, std::string reason,
-            coordination::Instant now) {
+            coordinators::Instant now) {
     add({kind, now.wall_ms, group_id, client.client_id, client.client_host, std::move(reason)});
   }
   // `topics`: those that the member has subscribed to, if they are known.
   template <class Member, class Topics>
   void note_left(const std::string& group_id, const Member& member, const Topics& topics, std::string reason,
-                 coordination::Instant now) {
+                 coordinators::Instant now) {
     ClientEvent event{Kind::kLeft, now.wall_ms, group_id, member.client_id, member.client_host};
     event.code = reason.starts_with(kMemberLeft) ? 0 : 1;
     event.detail = std::move(reason);
@@ -33,7 +33,7 @@ class RebalanceCauses : public ClientEvents {
     if (!topics.empty()) event.topic = *topics.begin();
     add(std::move(event));
   }
-  void note(const std::string& group_id, std::string reason, coordination::Instant now) {
+  void note(const std::string& group_id, std::string reason, coordinators::Instant now) {
     add({.time_ms = now.wall_ms, .subject = group_id, .detail = std::move(reason)});
   }
 };

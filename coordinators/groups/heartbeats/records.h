@@ -64,11 +64,11 @@ OneRecord target_epoch_record(const std::string& group_id, std::int32_t epoch, s
 // --- Encoding ---
 
 template <class Key, class Value>
-coordination::EncodedRecord encode(const KeyedRecord<Key, Value>& record) {
-  coordination::EncodedRecord out;
-  out.key = coordination::encode_message(Value::kRecordType, record.key, kKeyedRecordVersion);
+coordinators::EncodedRecord encode(const KeyedRecord<Key, Value>& record) {
+  coordinators::EncodedRecord out;
+  out.key = coordinators::encode_message(Value::kRecordType, record.key, kKeyedRecordVersion);
   if (record.value)
-    out.value = coordination::encode_message(kKeyedRecordVersion, *record.value, kKeyedRecordVersion);
+    out.value = coordinators::encode_message(kKeyedRecordVersion, *record.value, kKeyedRecordVersion);
   return out;
 }
 
@@ -78,8 +78,8 @@ void decode_keyed(std::int16_t key_type, ByteView key, std::optional<ByteView> v
                   std::optional<Record>& found) {
   if (key_type != OneRecord::Value::kRecordType) return;
   OneRecord record;
-  if (!coordination::decode_message(key, record.key, kKeyedRecordVersion)) return;
-  if (value && !coordination::decode_value(*value, record.value.emplace())) return;
+  if (!coordinators::decode_message(key, record.key, kKeyedRecordVersion)) return;
+  if (value && !coordinators::decode_value(*value, record.value.emplace())) return;
   found = std::move(record);
 }
 
@@ -102,7 +102,7 @@ struct RecordFormat<std::variant<Types...>> {
 };
 
 template <class... Types>
-coordination::EncodedRecord encode(const std::variant<Types...>& record) {
+coordinators::EncodedRecord encode(const std::variant<Types...>& record) {
   return std::visit([](const auto& one) { return encode(one); }, record);
 }
 

@@ -21,7 +21,7 @@
 
 namespace barnabas::groups {
 
-using coordination::Instant;
+using coordinators::Instant;
 
 enum class Timer : std::uint8_t {
   // Of a member
@@ -43,18 +43,18 @@ struct TimerEvent {
 
 class MemberTimers {
  public:
-  coordination::Deadline& operator[](Timer timer) { return all_[static_cast<std::size_t>(timer)]; }
+  coordinators::Deadline& operator[](Timer timer) { return all_[static_cast<std::size_t>(timer)]; }
   auto begin() { return all_.begin(); }
   auto end() { return all_.end(); }
 
  private:
-  std::array<coordination::Deadline, 4> all_;  // kSession to kSync
+  std::array<coordinators::Deadline, 4> all_;  // kSession to kSync
 };
 
 // State of a group that is in no record and lost in a restart.
 struct GroupSoftState {
   TextMap<MemberTimers> timers;        // by member
-  coordination::Deadline group_timer;  // kRegexes or kInitialDelay
+  coordinators::Deadline group_timer;  // kRegexes or kInitialDelay
   // The metadata version and the group epoch at which the metadata hash was last compared.
   std::int64_t checked_version = -1;
   std::int32_t checked_epoch = -1;
@@ -94,7 +94,7 @@ class ShardGroups {
     constexpr std::int64_t kRepeatMs = 500;
     SoftState& soft = soft_[event.group_id];
     const bool is_of_member = event.timer <= Timer::kSync;
-    coordination::Deadline& deadline =
+    coordinators::Deadline& deadline =
         is_of_member ? soft.timers[event.member_id][event.timer] : soft.group_timer;
     deadlines_.set(deadline, now.mono_ms + kRepeatMs, event);
   }
@@ -163,7 +163,7 @@ class ShardGroups {
     if (soft == soft_.end()) return;
     const auto timers = soft->second.timers.find(member_id);
     if (timers == soft->second.timers.end()) return;
-    for (coordination::Deadline& deadline : timers->second) deadlines_.cancel(deadline);
+    for (coordinators::Deadline& deadline : timers->second) deadlines_.cancel(deadline);
     soft->second.timers.erase(timers);
   }
   // For a member that is being removed. If the log refuses these records, the timer removes it again.
@@ -176,7 +176,7 @@ class ShardGroups {
     const auto soft = soft_.find(group_id);
     if (soft == soft_.end()) return;
     for (auto& [member_id, timers] : soft->second.timers) {
-      for (coordination::Deadline& deadline : timers) deadlines_.cancel(deadline);
+      for (coordinators::Deadline& deadline : timers) deadlines_.cancel(deadline);
     }
     deadlines_.cancel(soft->second.group_timer);
     soft_.erase(soft);
@@ -231,7 +231,7 @@ class ShardGroups {
   RebalanceCauses causes_;
   TextMap<Group> groups_;
   TextMap<SoftState> soft_;  // by group; may include a group whose first records are not replayed yet
-  coordination::Deadlines<TimerEvent> deadlines_;
+  coordinators::Deadlines<TimerEvent> deadlines_;
   std::uint64_t rebalances_ = 0;
 };
 

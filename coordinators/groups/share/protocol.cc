@@ -41,7 +41,7 @@ std::optional<MemberReply> check_epoch(const Member& member, std::int32_t receiv
 // --- Members that join or stay ---
 
 std::optional<MemberReply> refuse(const HeartbeatCommand& command) {
-  if (command.member_id.empty() || coordination::utf16_length(command.member_id) > kMaxMemberIdUnits)
+  if (command.member_id.empty() || coordinators::utf16_length(command.member_id) > kMaxMemberIdUnits)
     return invalid("");
   if (auto refused = refuse_blank(command)) return refused;
   if (command.member_epoch == kJoinEpoch) {

@@ -23,7 +23,7 @@ inline constexpr std::string_view kGroupType = "streams";  // the group type in 
 inline constexpr std::string_view kProtocolType = "streams";
 
 struct SoftState : GroupSoftState {
-  coordination::Deadline& initial_delay() { return group_timer; }
+  coordinators::Deadline& initial_delay() { return group_timer; }
   // The topology as configured for the topics that the group's metadata hash covers.
   std::shared_ptr<const ConfiguredTopology> topology;
   // The group epoch, metadata version and number of standby tasks at which a heartbeat last found nothing

@@ -151,7 +151,7 @@ TEST(DeletionDuringTheLoad, OffsetsAreRemovedAfterTheLoad) {
   ManualClock clock;
   VirtualScheduler scheduler(clock);
   const auto random = seeded_random(3);
-  coordination::MemoryLog log;
+  coordinators::MemoryLog log;
   GroupCoordinator groups({.offsets_topic_partitions = 1}, clock, *random, scheduler, log);
   const auto cluster = std::make_shared<TestCluster>();
   cluster->add("t", 1);

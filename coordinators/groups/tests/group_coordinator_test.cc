@@ -78,7 +78,7 @@ class GroupCoordinatorTest : public ::testing::Test {
   ManualClock clock_;
   VirtualScheduler scheduler_{clock_};
   std::unique_ptr<Random> random_ = seeded_random(3);
-  coordination::MemoryLog log_;
+  coordinators::MemoryLog log_;
   GroupCoordinator groups_{settings_, clock_, *random_, scheduler_, log_};
 };
 
@@ -121,7 +121,7 @@ TEST_F(GroupCoordinatorTest, GroupsLiveInThePartitionOfTheirHash) {
   for (int i = 0; i < 40; ++i) {
     const std::string id = "group-" + std::to_string(i);
     EXPECT_EQ(commit(id, i)->error, ErrorCode::kNone);
-    EXPECT_EQ(log_.partitions[coordination::coordinator_partition(id, 4)].back().key.size(),
+    EXPECT_EQ(log_.partitions[coordinators::coordinator_partition(id, 4)].back().key.size(),
               2 + 2 + id.size() + 3 + 4);
   }
   EXPECT_EQ(list()->groups.size(), 40u);
@@ -178,13 +178,13 @@ TEST_F(GroupCoordinatorTest, OffsetFetchIsToldToWaitWhileTheTopicIsCreated) {
 }
 
 TEST_F(GroupCoordinatorTest, PartitionThatCannotBeReadIsTriedAgainWithTheNextEpoch) {
-  groups_.on_resign(coordination::coordinator_partition("g", 4));
+  groups_.on_resign(coordinators::coordinator_partition("g", 4));
   log_.read_error = ErrorCode::kKafkaStorageError;
-  groups_.on_leader(coordination::coordinator_partition("g", 4), 4);
+  groups_.on_leader(coordinators::coordinator_partition("g", 4), 4);
   scheduler_.run_pending();
   EXPECT_EQ(join("g")->error, ErrorCode::kNotCoordinator);
   log_.read_error = ErrorCode::kNone;
-  groups_.on_leader(coordination::coordinator_partition("g", 4), 5);
+  groups_.on_leader(coordinators::coordinator_partition("g", 4), 5);
   scheduler_.run_pending();
   EXPECT_EQ(commit("g", 1)->error, ErrorCode::kNone);
 }
@@ -193,7 +193,7 @@ TEST_F(GroupCoordinatorTest, NewLeaderLoadsTheLog) {
   EXPECT_EQ(commit("g", 41)->error, ErrorCode::kNone);
   const auto parked = join("g");
   EXPECT_FALSE(parked.done());
-  const std::int32_t partition = coordination::coordinator_partition("g", 4);
+  const std::int32_t partition = coordinators::coordinator_partition("g", 4);
   groups_.on_resign(partition);
   EXPECT_EQ(parked->error, ErrorCode::kNotCoordinator);
   groups_.on_leader(partition, 4);
@@ -289,7 +289,7 @@ TEST_F(GroupCoordinatorTest, FailedCommitAnswersCoordinatorError) {
   log_.release(ErrorCode::kNotEnoughReplicas);
   EXPECT_EQ(committed->error, ErrorCode::kCoordinatorNotAvailable);
   const auto lost = commit("g", 8);
-  groups_.on_resign(coordination::coordinator_partition("g", 4));
+  groups_.on_resign(coordinators::coordinator_partition("g", 4));
   EXPECT_EQ(lost->error, ErrorCode::kNotCoordinator);
   log_.release();
   EXPECT_EQ(lost.times(), 1);
@@ -379,7 +379,7 @@ TEST_F(GroupCoordinatorTest, ShutDownAnswersParkedAndRefusesNewRequests) {
 }
 
 TEST_F(GroupCoordinatorTest, ShutDownWaitsForALoad) {
-  const std::int32_t partition = coordination::coordinator_partition("g", 4);
+  const std::int32_t partition = coordinators::coordinator_partition("g", 4);
   groups_.on_resign(partition);
   std::atomic<bool> reading{false};
   std::atomic<bool> go_on{false};

@@ -63,7 +63,7 @@ struct Joiner {
 Buffer subscription(const std::vector<std::string>& topics);
 Buffer bytes_of(std::string_view text);
 
-class ShardHarness final : public coordination::CoreHarness<GroupShard> {
+class ShardHarness final : public coordinators::CoreHarness<GroupShard> {
  public:
   explicit ShardHarness(GroupSettings settings = {}, std::uint64_t seed = 1);
 

@@ -6,7 +6,7 @@
 #include <random>
 #include <vector>
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 namespace {
 
 TEST(Deadlines, AreTakenInOrderOfTime) {
@@ -129,4 +129,4 @@ TEST(Deadlines, BehaveLikeASortedMap) {
 }
 
 }  // namespace
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

@@ -10,7 +10,7 @@
 
 #include "coordinators/runtime/coordinator_log.h"
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 
 class MemoryLog final : public CoordinatorLog {
  public:
@@ -106,4 +106,4 @@ class MemoryLog final : public CoordinatorLog {
   std::mutex mutex_;  // several shards may append concurrently
 };
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

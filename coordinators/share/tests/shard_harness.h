@@ -43,7 +43,7 @@ class ShardHarness final : public ShareStatePorts {
       for (Task& answer : effects.answers) answer();
       return ran;
     };
-    coordination::pass_time(now, ms, [this] { return shard->next_deadline_ms(); }, run_due);
+    coordinators::pass_time(now, ms, [this] { return shard->next_deadline_ms(); }, run_due);
   }
   // Replaces the shard by a new one that loads the log from `start` on.
   void restart() {
@@ -72,10 +72,10 @@ class ShardHarness final : public ShareStatePorts {
     if (const auto offset = shard->take_redundant()) pruned.push_back(*offset);
   }
 
-  Instant now = coordination::kTestStart;
+  Instant now = coordinators::kTestStart;
   std::map<Uuid, std::int32_t> topics = {{Uuid::reserved(101), 4}, {Uuid::reserved(102), 4}};
   bool enabled = true;
-  std::vector<coordination::EncodedRecord> log;
+  std::vector<coordinators::EncodedRecord> log;
   std::size_t start = 0;             // log start offset
   std::vector<std::int64_t> pruned;  // offsets passed to prune, in order
   std::unique_ptr<ShareStateShard> shard;

@@ -10,7 +10,7 @@
 #include "coordinators/tests/support/virtual_time.h"
 #include "protocol/error_code.h"
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 
 // The derived harness keeps the log, and creates the core.
 template <class Core>
@@ -68,4 +68,4 @@ class CoreHarness {
   }
 };
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

@@ -8,7 +8,7 @@
 
 #include "coordinators/runtime/answerer.h"
 
-namespace barnabas::coordination {
+namespace barnabas::coordinators {
 
 inline constexpr Instant kTestStart{1'700'000'000'000, 5'000};
 
@@ -28,4 +28,4 @@ void pass_time(Instant& now, std::int64_t ms, const Next& next_ms, const RunDue&
   now = end;
 }
 
-}  // namespace barnabas::coordination
+}  // namespace barnabas::coordinators

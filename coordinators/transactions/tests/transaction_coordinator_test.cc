@@ -103,7 +103,7 @@ class TransactionCoordinatorTest : public ::testing::Test {
 
   ManualClock clock;
   VirtualScheduler scheduler{clock};
-  coordination::MemoryLog log;
+  coordinators::MemoryLog log;
   std::atomic<std::int64_t> next_id = 0;
   ProducerIds ids{[this](auto done) { done(ProducerIds::Block{next_id.fetch_add(1'000), 1'000}); }};
   DistantPartitions partitions;

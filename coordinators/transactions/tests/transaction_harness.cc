@@ -38,7 +38,7 @@ void TransactionHarness::put(const std::string& id, const TransactionMetadata& m
   shard_->replay(record, static_cast<std::int64_t>(log_.size()) - 1, -1, now_, effects);
 }
 
-void TransactionHarness::append(const coordination::Write<TransactionRecord>& write) {
+void TransactionHarness::append(const coordinators::Write<TransactionRecord>& write) {
   for (const TransactionRecord& record : write.records) {
     log_.push_back(encode_record(record));
     Effects none;

@@ -19,7 +19,7 @@ inline const TopicPartition kA0{"a", 0};
 inline const TopicPartition kA1{"a", 1};
 inline const TopicPartition kB0{"b", 0};
 
-class TransactionHarness final : public coordination::CoreHarness<TransactionShard>, public TransactionPorts {
+class TransactionHarness final : public coordinators::CoreHarness<TransactionShard>, public TransactionPorts {
  public:
   struct SentMarker {
     std::string transactional_id;
@@ -61,7 +61,7 @@ class TransactionHarness final : public coordination::CoreHarness<TransactionSha
   // --- State ---
   TransactionShard& shard() { return *shard_; }
   const TransactionMetadata& state(const std::string& id = "t") const { return *shard_->find(id); }
-  std::vector<coordination::EncodedRecord>& log() { return log_; }
+  std::vector<coordinators::EncodedRecord>& log() { return log_; }
   // Replaces the shard by a new one that loads the log; pending responses and markers are lost. A record
   // without a key stands for a damaged one.
   void restart();
@@ -90,14 +90,14 @@ class TransactionHarness final : public coordination::CoreHarness<TransactionSha
   void time_out_with_new_producer(std::int32_t shard, const std::string& transactional_id,
                                   ProducerIdentity producer) override;
   void end_forgotten(std::int32_t shard) override;
-  void append(const coordination::Write<TransactionRecord>& write) override;
+  void append(const coordinators::Write<TransactionRecord>& write) override;
   void deliver(const SentMarker& sent_marker);
   template <class Ask>
   Answer until_answered(Ask ask);
 
   const TransactionSettings settings_;
   std::atomic<std::int16_t> version_;
-  std::vector<coordination::EncodedRecord> log_;
+  std::vector<coordinators::EncodedRecord> log_;
 };
 
 }  // namespace barnabas::transactions

@@ -7,7 +7,7 @@
 #include "services/admin/cluster/records.h"
 #include "services/admin/cluster/topics.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 Outcome<ReadLogs> logs_of(Requester& requester, const GroupStates& groups) {
   std::set<std::string> names;
@@ -154,4 +154,4 @@ std::optional<std::int64_t> catch_up_ms(std::optional<std::int64_t> lag,
   return static_cast<std::int64_t>(std::clamp(static_cast<double>(*lag) * ms_per_offset, 1.0, kLongestMs));
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

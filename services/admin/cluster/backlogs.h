@@ -8,7 +8,7 @@
 #include "services/admin/cluster/survey/group_states.h"
 #include "services/admin/cluster/survey/history.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 // The logs of the topics that the groups read. Partitions without a leader have no offsets.
 struct ReadLogs {
@@ -58,4 +58,4 @@ GroupLags lags_of(const GroupStates& groups, ReadLogs& logs);
 std::optional<std::int64_t> catch_up_ms(std::optional<std::int64_t> lag,
                                         std::span<const HistoryPoint> points);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -5,7 +5,7 @@
 #include "common/strings/text.h"
 #include "security/operation.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 Outcome<std::set<std::int32_t>> broker_ids(Requester& requester) {
   const auto listed = requester.call(client::find_brokers());
@@ -77,4 +77,4 @@ void await_change(Requester& requester, std::chrono::milliseconds patience,
     await(brief.at(broker));
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -9,7 +9,7 @@
 #include "client/admin/cluster.h"
 #include "services/admin/cluster/errors.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 // The ids of the brokers that are not fenced.
 Outcome<std::set<std::int32_t>> broker_ids(Requester& requester);
@@ -45,4 +45,4 @@ Outcome<void> check_rights(Requester& requester);
 void await_change(Requester& requester, std::chrono::milliseconds patience,
                   const std::function<Outcome<bool>(Requester&)>& shows);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -6,7 +6,7 @@
 #include "common/strings/text.h"
 #include "services/admin/cluster/cluster.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 using protocol::ErrorCode;
@@ -90,4 +90,4 @@ Outcome<void> alter_configs(Requester& requester, const ConfigResource& resource
   return {};
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -6,7 +6,7 @@
 
 #include "services/admin/cluster/errors.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 using Configs = std::map<ConfigResource, std::vector<ConfigEntry>>;
 enum class MissingTopics : std::uint8_t { kFail, kHaveNoConfigs };
@@ -22,4 +22,4 @@ Outcome<void> alter_configs(Requester& requester, const ConfigResource& resource
 bool shows(const ConfigResource& resource, const std::vector<ConfigEntry>& entries,
            const ConfigChange& change);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

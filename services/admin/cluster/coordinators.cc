@@ -9,7 +9,7 @@
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/topics.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 using protocol::ErrorCode;
@@ -64,4 +64,4 @@ std::unexpected<ClusterError> no_such_group(std::string_view group_id) {
   return not_found(concat("Group ", group_id, " not found."));
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -9,7 +9,7 @@
 
 #include "services/admin/cluster/errors.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 using GroupIds = std::vector<std::string>;
 
@@ -28,4 +28,4 @@ bool is_left_out(const ClusterError& error);
 
 std::unexpected<ClusterError> no_such_group(std::string_view group_id);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

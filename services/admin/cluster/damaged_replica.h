@@ -7,7 +7,7 @@
 
 #include "common/topic_partition.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 struct DamagedReplica {
   // The numbers are those of broker::ReplicaDamage::State.
@@ -24,4 +24,4 @@ struct DamagedReplica {
   std::string cause = {};  // without a period
 };
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -2,7 +2,7 @@
 
 #include "common/strings/text.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace cluster {
 namespace {
 
@@ -87,4 +87,4 @@ http::Response response_of(const ClusterError& error) {
   return http::error_response(500, 50002, error.message);
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -8,7 +8,7 @@
 #include "protocol/error_code.h"
 #include "services/admin/model.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 http::Response response_of(const ClusterError& error);
 
@@ -35,4 +35,4 @@ inline std::unexpected<ClusterError> not_found(std::string message) {
 }
 
 }  // namespace cluster
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

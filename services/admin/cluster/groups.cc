@@ -6,7 +6,7 @@
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/topics.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 using ByCoordinator = std::map<std::int32_t, GroupIds>;
@@ -213,4 +213,4 @@ Outcome<void> delete_group(Requester& requester, const std::string& group_id) {
   return requester.call(client::delete_group(client::Coordinator::at(*coordinator, group_id)));
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -7,7 +7,7 @@
 
 #include "services/admin/cluster/errors.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 // Of the classic protocol and of KIP-848. All lists of groups are sorted by id.
 Outcome<std::vector<Group>> groups(Requester& requester);
@@ -27,4 +27,4 @@ Outcome<void> delete_group(Requester& requester, const std::string& group_id);
 // find_coordinator.
 Outcome<void> check_coordinator(Requester& requester, const std::string& group_id);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

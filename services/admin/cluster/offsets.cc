@@ -5,7 +5,7 @@
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/topics.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 using protocol::ErrorCode;
@@ -58,4 +58,4 @@ Outcome<OffsetRange> offset_range(Requester& requester, const TopicPartition& pa
   return OffsetRange{earliest->begin()->second, latest->begin()->second};
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -8,7 +8,7 @@
 #include "client/admin/offsets.h"
 #include "services/admin/cluster/errors.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 using client::Leaders;
 using Offsets = std::map<TopicPartition, std::int64_t>;
@@ -36,4 +36,4 @@ class OffsetSearch {
 
 Outcome<OffsetRange> offset_range(Requester& requester, const TopicPartition& partition);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

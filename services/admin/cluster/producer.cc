@@ -6,7 +6,7 @@
 
 #include "services/admin/cluster/errors.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 std::shared_ptr<client::Producer> make_producer(client::Sender& sender, std::chrono::milliseconds timeout,
                                                 const client::ProducerOptions& wanted) {
@@ -43,4 +43,4 @@ void produce(client::Producer& producer, const NewRecord& record, Produced answe
                 });
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -6,7 +6,7 @@
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/topics.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 // Empty if nothing is missing.
@@ -39,4 +39,4 @@ Readiness readiness_of(Requester& requester, const std::vector<std::string>& top
   return {true, {}};
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -5,7 +5,7 @@
 #include "serde/protobuf/message_names.h"
 #include "services/admin/scan/formats.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 bool RecordDecoder::decode(Record& record) {
   if (has_registry_) registry_.conversions.begin_record();
@@ -73,4 +73,4 @@ Result<serde::SchemaPtr, std::string> RecordDecoder::schema_of(const serde::Fram
   return schema = unexpected(found.error().message);
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -6,7 +6,7 @@
 #include "services/admin/caller_schemas.h"
 #include "services/admin/model.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 // For the records of one request, on a thread that may block.
 class RecordDecoder {
@@ -36,4 +36,4 @@ class RecordDecoder {
   std::string first_error_;
 };
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -14,7 +14,7 @@
 #include "services/admin/cluster/paging/record_search.h"
 #include "services/admin/cluster/topics.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 using protocol::ErrorCode;
@@ -220,4 +220,4 @@ Outcome<bool> has_records(Requester& requester, const TopicPartition& partition,
   return found->has_value();
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -3,7 +3,7 @@
 
 #include "services/admin/cluster/errors.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 // As read_page() or search_page() of services/admin/cluster/paging. Decompresses the records.
 Outcome<RecordPage> read_records(Requester& requester, RecordQuery query);
@@ -17,4 +17,4 @@ Outcome<std::optional<std::int64_t>> first_timestamp(Requester& requester, const
 Outcome<bool> has_records(Requester& requester, const TopicPartition& partition, std::int32_t leader,
                           OffsetRange range);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -5,7 +5,7 @@
 #include "client/admin/replicas.h"
 #include "services/admin/cluster/cluster.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 using protocol::ErrorCode;
@@ -97,4 +97,4 @@ Outcome<void> create_partitions(Requester& requester, const std::string& name, s
   return done;
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

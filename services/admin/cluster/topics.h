@@ -7,7 +7,7 @@
 
 #include "services/admin/cluster/errors.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 inline constexpr std::string_view kGroupsTopic = "__consumer_offsets";
 inline constexpr std::string_view kInternalTopics[] = {kGroupsTopic, "__transaction_state",
@@ -32,4 +32,4 @@ Outcome<Topic> create_topic(Requester& requester, const NewTopic& topic);
 Outcome<void> delete_topic(Requester& requester, const std::string& name);
 Outcome<void> create_partitions(Requester& requester, const std::string& name, std::int32_t count);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -8,7 +8,7 @@
 #include "services/admin/list.h"
 #include "services/admin/row.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 using protocol::acl_name;
@@ -184,4 +184,4 @@ Rows acl_rows() {
   };
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -1,7 +1,7 @@
 #include "services/admin/list.h"
 #include "services/admin/row.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 Json cluster_json(Call call, const ClusterInfo& cluster) {
@@ -75,4 +75,4 @@ Rows broker_rows() {
   };
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -6,7 +6,7 @@
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 // A list reads the configs of so many resources at a time.
@@ -244,4 +244,4 @@ Rows config_rows() {
   };
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

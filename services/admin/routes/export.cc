@@ -5,7 +5,7 @@
 #include "services/admin/scan/lines.h"
 #include "services/admin/scan/scan.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 constexpr std::string_view kLinesType = "application/x-ndjson";
@@ -99,4 +99,4 @@ Rows export_rows() {
       {.content_type = kLinesType, .timeout = kRecordsTimeout})};
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -6,7 +6,7 @@
 #include "services/admin/routes/visible_groups.h"
 #include "services/admin/row.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 constexpr std::string_view kGroups = "consumer-groups";
@@ -204,4 +204,4 @@ Rows consumer_group_rows() {
   };
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -10,7 +10,7 @@
 #include "services/console/routes.h"
 #include "services/rights.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 constexpr std::pair<const char*, std::string_view> kLinks[] = {{"openapi", "/openapi.json"},
@@ -125,4 +125,4 @@ void add_own_routes(Router& router, Service& service) {
               .content_type = MetricsWriter::kContentType});
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -6,7 +6,7 @@
 #include "services/admin/scan/lines.h"
 #include "services/admin/scan/scan.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 // Where and how the records of a request are written.
@@ -160,4 +160,4 @@ Rows import_rows() {
   };
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

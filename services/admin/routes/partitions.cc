@@ -5,7 +5,7 @@
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 bool holds(const std::vector<std::int32_t>& ids, std::int32_t id) {
@@ -170,4 +170,4 @@ Rows replica_rows() {
   };
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

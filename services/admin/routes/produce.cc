@@ -8,7 +8,7 @@
 #include "services/admin/row.h"
 #include "services/admin/time_text.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 constexpr std::size_t kBatchEntriesMax = 10'000;
@@ -283,4 +283,4 @@ Rows produce_rows() {
   };
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -10,7 +10,7 @@
 #include "services/admin/scan/text_search.h"
 #include "services/admin/time_text.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 constexpr std::int64_t kLimitDefault = 100;
@@ -269,4 +269,4 @@ Json records_json(const RecordQuestion& question, std::span<const Record> record
   return data;
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -7,7 +7,7 @@
 
 #include "services/admin/job.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 inline constexpr std::int64_t kPageRecordsMax = 10'000;
 
@@ -56,4 +56,4 @@ Outcome<RecordPage> read_decoded(Job& job, RecordQuery query);
 Json fields_json(const Record& record);
 Json records_json(const RecordQuestion& question, std::span<const Record> records);
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -4,7 +4,7 @@
 #include "services/admin/row.h"
 #include "services/admin/scan/scan.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 // The same query, starting where the page ends.
@@ -113,4 +113,4 @@ Rows record_rows() {
   };
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

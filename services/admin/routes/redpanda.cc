@@ -3,7 +3,7 @@
 #include "client/admin/health.h"
 #include "services/admin/row.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 // Clients read the first word as the release of Redpanda whose API this is.
@@ -51,4 +51,4 @@ const Rows& redpanda_rows() {
   return kRows;
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

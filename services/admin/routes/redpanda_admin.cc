@@ -7,7 +7,7 @@
 #include "services/admin/cluster/configs.h"
 #include "services/admin/row.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace redpanda {
 namespace {
 
@@ -184,4 +184,4 @@ const Rows& redpanda_admin_rows() {
   return kRows;
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -4,7 +4,7 @@
 
 #include "client/registry/record_frame.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 // In the order of serde::Format.
@@ -93,4 +93,4 @@ Result<Encoded, EncodingError> encode_content(const Call& call, CallerSchemas& s
                  std::string(kSchemaTypes[static_cast<std::size_t>(known->schema->format())]), known->id};
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -4,7 +4,7 @@
 #include "services/admin/call.h"
 #include "services/admin/caller_schemas.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 // Whether a key or a value of the request names a schema, or the type of one.
 bool names_schema(const Json& content);
@@ -23,4 +23,4 @@ struct Encoded {
 Result<Encoded, EncodingError> encode_content(const Call& call, CallerSchemas& schemas,
                                               const std::string& topic, const Json& content, bool is_key);
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

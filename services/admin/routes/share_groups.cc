@@ -6,7 +6,7 @@
 #include "services/admin/routes/visible_groups.h"
 #include "services/admin/row.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 constexpr std::string_view kShareGroups = "share-groups";
@@ -139,4 +139,4 @@ Rows share_group_rows() {
   };
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

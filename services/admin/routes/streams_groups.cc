@@ -7,7 +7,7 @@
 #include "services/admin/routes/visible_groups.h"
 #include "services/admin/row.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 constexpr std::string_view kStreamsGroups = "streams-groups";
@@ -226,4 +226,4 @@ Rows streams_group_rows() {
   };
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

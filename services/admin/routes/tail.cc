@@ -6,7 +6,7 @@
 #include "services/admin/routes/record_question.h"
 #include "services/admin/row.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 // The pause between polls doubles while no record arrives.
@@ -156,4 +156,4 @@ Rows tail_rows() {
   };
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -5,7 +5,7 @@
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 constexpr QueryParameter kWithOperations{
@@ -131,4 +131,4 @@ Rows topic_rows() {
   };
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -5,7 +5,7 @@
 #include "services/admin/cluster/groups.h"
 #include "services/admin/job.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 
 inline void hide_topics(const Job& job, Group& group) {
   for (GroupMember& member : group.members)
@@ -52,4 +52,4 @@ std::vector<T> listed_groups(Job& job, Outcome<std::vector<T>> (*list)(Requester
   return groups;
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

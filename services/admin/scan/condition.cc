@@ -4,11 +4,11 @@
 #include <compare>
 #include <cstring>
 
-#include "serde/json/numbers.h"
+#include "serde/json_schema/numbers.h"
 #include "services/admin/scan/fields.h"
 #include "services/admin/time_text.h"
 
-namespace barnabas::admin::scan {
+namespace barnabas::services::scan {
 namespace {
 
 using ExactNumber = serde::json_schema::Number;
@@ -143,4 +143,4 @@ Result<std::function<bool(const Record&)>, std::string> parse_condition(
   };
 }
 
-}  // namespace barnabas::admin::scan
+}  // namespace barnabas::services::scan

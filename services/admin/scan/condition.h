@@ -9,11 +9,11 @@
 
 #include "services/admin/model.h"
 
-namespace barnabas::admin::scan {
+namespace barnabas::services::scan {
 
 // docs/http.md has the syntax and its limits. Any thread may call the result. The error is a sentence with
 // the position. `met_bad_json` is set when the condition cannot look into a record; see RecordFields.
 Result<std::function<bool(const Record&)>, std::string> parse_condition(
     std::string_view text, std::shared_ptr<std::atomic<bool>> met_bad_json = nullptr);
 
-}  // namespace barnabas::admin::scan
+}  // namespace barnabas::services::scan

@@ -6,7 +6,7 @@
 #include "common/strings/text.h"
 #include "serde/schema.h"
 
-namespace barnabas::admin::scan {
+namespace barnabas::services::scan {
 namespace {
 
 using Root = FieldPath::Root;
@@ -243,4 +243,4 @@ void add_fields(const std::vector<FieldPath>& paths, Record& record) {
   }
 }
 
-}  // namespace barnabas::admin::scan
+}  // namespace barnabas::services::scan

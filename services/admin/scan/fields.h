@@ -9,7 +9,7 @@
 #include "services/admin/json.h"
 #include "services/admin/model.h"
 
-namespace barnabas::admin::scan {
+namespace barnabas::services::scan {
 
 struct FieldPath {
   enum class Root : std::uint8_t { kValue, kKey, kHeaders, kPartition, kOffset, kTimestamp };
@@ -77,4 +77,4 @@ Result<std::vector<FieldPath>, std::string> parse_field_list(std::string_view te
 // Sets Record::fields to those that exist: a string without its quotes, and other values as JSON.
 void add_fields(const std::vector<FieldPath>& paths, Record& record);
 
-}  // namespace barnabas::admin::scan
+}  // namespace barnabas::services::scan

@@ -12,7 +12,7 @@
 #include "services/admin/cluster/topics.h"
 #include "services/admin/scan/message_pack.h"
 
-namespace barnabas::admin::scan {
+namespace barnabas::services::scan {
 namespace {
 
 using Decoded = Result<std::string, std::string>;
@@ -123,4 +123,4 @@ void decode_internal(Record& record, const RecordQuery& query) {
                     read ? Decoded(read->value.value_or("")) : unexpected(read.error()));
 }
 
-}  // namespace barnabas::admin::scan
+}  // namespace barnabas::services::scan

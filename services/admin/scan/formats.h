@@ -7,7 +7,7 @@
 
 #include "services/admin/model.h"
 
-namespace barnabas::admin::scan {
+namespace barnabas::services::scan {
 
 // Not UTF-8, or with control characters other than tabs and line breaks. The console shows these in hex.
 bool is_binary(std::string_view bytes);
@@ -22,4 +22,4 @@ void decode_by_guess(Buffer& bytes, std::optional<UsedSchema>& used);
 // Changes nothing unless the query has Decoding::kAuto and names the topic of a coordinator.
 void decode_internal(Record& record, const RecordQuery& query);
 
-}  // namespace barnabas::admin::scan
+}  // namespace barnabas::services::scan

@@ -4,7 +4,7 @@
 #include "services/admin/scan/formats.h"
 #include "services/admin/time_text.h"
 
-namespace barnabas::admin::scan {
+namespace barnabas::services::scan {
 namespace {
 
 // An import parses 64 levels, of which the line itself is one.
@@ -95,4 +95,4 @@ Result<NewRecord, std::string> record_of_line(const Json& line) {
   return record;
 }
 
-}  // namespace barnabas::admin::scan
+}  // namespace barnabas::services::scan

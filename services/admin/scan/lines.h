@@ -3,7 +3,7 @@
 
 #include "services/admin/routes/record_question.h"
 
-namespace barnabas::admin::scan {
+namespace barnabas::services::scan {
 
 // With the line break. Has the stored bytes, and beside them what was decoded.
 std::string line_of(const RecordQuestion& question, const Record& record);
@@ -11,4 +11,4 @@ std::string line_of(const RecordQuestion& question, const Record& record);
 // The record of a line, with a partition and a timestamp if it has them. The error is a sentence.
 Result<NewRecord, std::string> record_of_line(const Json& line);
 
-}  // namespace barnabas::admin::scan
+}  // namespace barnabas::services::scan

@@ -11,7 +11,7 @@
 #include "serde/java_json.h"
 #include "serde/schema.h"
 
-namespace barnabas::admin::scan {
+namespace barnabas::services::scan {
 namespace {
 
 // After the first error, reads return zeros and empty views.
@@ -142,4 +142,4 @@ Result<std::string, std::string> message_pack_json(ByteView bytes) {
   return MessagePackReader(bytes).read();
 }
 
-}  // namespace barnabas::admin::scan
+}  // namespace barnabas::services::scan

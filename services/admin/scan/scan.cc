@@ -5,7 +5,7 @@
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/topics.h"
 
-namespace barnabas::admin::scan {
+namespace barnabas::services::scan {
 namespace {
 
 using Order = RecordSearch::Order;
@@ -138,4 +138,4 @@ Outcome<ScanPage> scan_page(Job& job, const RecordQuestion& question, ScanUse us
   return scanned;
 }
 
-}  // namespace barnabas::admin::scan
+}  // namespace barnabas::services::scan

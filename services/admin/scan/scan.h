@@ -3,7 +3,7 @@
 
 #include "services/admin/routes/record_question.h"
 
-namespace barnabas::admin::scan {
+namespace barnabas::services::scan {
 
 // The query parameters that select the records of a scan, followed by `more`.
 std::vector<QueryParameter> scan_parameters(std::initializer_list<QueryParameter> more);
@@ -34,4 +34,4 @@ std::int64_t hidden_offsets(Job& job, const RecordQuestion& question);
 // Blocks. The caller checks the right to the topic.
 Outcome<ScanPage> scan_page(Job& job, const RecordQuestion& question, ScanUse use);
 
-}  // namespace barnabas::admin::scan
+}  // namespace barnabas::services::scan

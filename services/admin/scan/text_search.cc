@@ -11,7 +11,7 @@
 #include "common/strings/text.h"
 #include "services/admin/scan/formats.h"
 
-namespace barnabas::admin::scan {
+namespace barnabas::services::scan {
 namespace {
 
 constexpr std::string_view kJsonPunctuation = "{}[],:\"";
@@ -139,4 +139,4 @@ bool TextSearch::matches(const Record& record) const {
          (query_.in_headers && std::ranges::any_of(record.headers, in_header));
 }
 
-}  // namespace barnabas::admin::scan
+}  // namespace barnabas::services::scan

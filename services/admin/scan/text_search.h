@@ -11,7 +11,7 @@ namespace re2 {
 class RE2;
 }
 
-namespace barnabas::admin::scan {
+namespace barnabas::services::scan {
 
 struct TextQuery {
   std::string text = {};  // any bytes
@@ -44,4 +44,4 @@ class TextSearch {
   bool spans_tokens_ = false;    // JSON's white space can be within the text
 };
 
-}  // namespace barnabas::admin::scan
+}  // namespace barnabas::services::scan

@@ -13,7 +13,7 @@
 #undef LLVMFuzzerTestOneInput
 // clang-format on
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 TEST(FuzzCorpus, HttpHandlesEveryInputAndEveryPrefix) {
@@ -29,4 +29,4 @@ TEST(FuzzCorpus, ScanHandlesEveryInputAndEveryPrefix) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

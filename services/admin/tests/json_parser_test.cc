@@ -3,7 +3,7 @@
 #include "common/strings/text.h"
 #include "services/admin/json.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 std::string fault_of(std::string_view text) {
@@ -98,4 +98,4 @@ TEST(JsonValues, DuplicateIsFoundAmongManyFields) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -7,7 +7,7 @@
 #include "services/admin/time_text.h"
 #include "services/admin/workers.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace {
 
 TEST(Times, AreParsedAndFormatted) {
@@ -128,4 +128,4 @@ TEST(Workers, TasksThatWaitForAFrozenBrokerHoldUpNoOthers) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

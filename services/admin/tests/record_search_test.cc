@@ -9,7 +9,7 @@
 #include "records/batch_builder.h"
 #include "services/admin/cluster/backlogs.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 using Batches = std::map<std::int64_t, Buffer>;  // of one record each, by offset
@@ -116,4 +116,4 @@ TEST(CatchUpTimes, FollowTheFallSinceThePeak) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

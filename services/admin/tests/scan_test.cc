@@ -8,7 +8,7 @@
 #include "services/admin/scan/message_pack.h"
 #include "services/admin/scan/text_search.h"
 
-namespace barnabas::admin::scan {
+namespace barnabas::services::scan {
 namespace {
 
 Buffer buffer_of(std::string_view text) {
@@ -211,4 +211,4 @@ TEST(RecordLines, TakeJsonValuesAndRefuseWrongFormats) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin::scan
+}  // namespace barnabas::services::scan

@@ -9,7 +9,7 @@
 #include "services/admin/cluster/records.h"
 #include "services/admin/cluster/topics.h"
 
-namespace barnabas::admin::waits {
+namespace barnabas::services::waits {
 namespace {
 
 using cluster::OffsetSearch;
@@ -199,4 +199,4 @@ Missing missing_records(Job& job, Progress& progress) {
                  count, " records.")};
 }
 
-}  // namespace barnabas::admin::waits
+}  // namespace barnabas::services::waits

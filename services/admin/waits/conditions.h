@@ -8,7 +8,7 @@
 
 #include "services/admin/job.h"
 
-namespace barnabas::admin::waits {
+namespace barnabas::services::waits {
 
 // Sentences about what does not hold yet; none if the condition holds. Ignored if the job has failed.
 using Missing = std::vector<std::string>;
@@ -24,4 +24,4 @@ Missing missing_assignments(Job& job, Progress& progress);
 Missing missing_reads(Job& job, Progress& progress);
 Missing missing_records(Job& job, Progress& progress);
 
-}  // namespace barnabas::admin::waits
+}  // namespace barnabas::services::waits

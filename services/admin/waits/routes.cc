@@ -8,7 +8,7 @@
 #include "services/admin/job.h"
 #include "services/admin/waits/conditions.h"
 
-namespace barnabas::admin {
+namespace barnabas::services {
 namespace waits {
 namespace {
 
@@ -120,4 +120,4 @@ Rows wait_rows() {
   };
 }
 
-}  // namespace barnabas::admin
+}  // namespace barnabas::services

@@ -5,7 +5,7 @@
 
 #include "protocol/error_code.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 namespace {
 
 constexpr std::int64_t kRefusedMs = 1'700'000'000'000;
@@ -81,4 +81,4 @@ TEST(RefusedClients, ADenialNamesItsResourceSoThatRightsApply) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

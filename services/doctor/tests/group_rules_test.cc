@@ -5,7 +5,7 @@
 
 #include "common/strings/text.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 namespace {
 
 // One group on a topic with two partitions, sampled every 10 seconds, with a patience of two minutes.
@@ -392,4 +392,4 @@ TEST_F(GroupRules, AMemberHasLostRecordsOnlyIfItsFetchWasBelowTheStart) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 namespace {
 
 constexpr std::int64_t kAskedMs = 1'700'000'000'000;
@@ -81,4 +81,4 @@ TEST(UnknownTopics, ASubscriptionAndItsRequestsAreOneFindingThatNamesTheGroup) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

@@ -6,7 +6,7 @@
 #include "common/strings/text.h"
 #include "services/doctor/report.h"
 
-namespace barnabas::admin::doctor {
+namespace barnabas::services::doctor {
 namespace {
 
 using cluster::History;
@@ -240,4 +240,4 @@ TEST(FailingStore, IsOneFindingForEachBrokerAndKindOfWork) {
 }
 
 }  // namespace
-}  // namespace barnabas::admin::doctor
+}  // namespace barnabas::services::doctor

@@ -16,6 +16,6 @@ enum class RouteKind : std::uint8_t {
   kChange,     // may return records
 };
 // The user needs the operation of its right for each subject that the route names or shows.
-using Route = admin::RouteRow<Outcome<Reply> (*)(Call&), RouteKind>;
+using Route = services::RouteRow<Outcome<Reply> (*)(Call&), RouteKind>;
 
 }  // namespace barnabas::registry

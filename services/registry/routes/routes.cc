@@ -36,7 +36,7 @@ Outcome<Reply> get_deployment(Call&) {
 }
 
 using enum RouteKind;
-constexpr admin::Right kDescribes{Operation::kDescribe}, kWrites{Operation::kWrite},
+constexpr services::Right kDescribes{Operation::kDescribe}, kWrites{Operation::kWrite},
     kDeletes{Operation::kDelete}, kConfigures{Operation::kAlterConfigs};
 
 const Route kRoutes[] = {

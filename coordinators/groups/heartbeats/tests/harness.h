@@ -30,7 +30,7 @@ class HeartbeatHarness {
       if (event) run(*event);
       return event.has_value();
     };
-    coordination::pass_time(now, ms, [this] { return protocol->next_deadline_ms(); }, run_due);
+    coordinators::pass_time(now, ms, [this] { return protocol->next_deadline_ms(); }, run_due);
   }
   const Group& group(const std::string& id = "g") const { return *protocol->find(id); }
   const Member& member(const std::string& id, const std::string& group_id = "g") const {
@@ -55,9 +55,9 @@ class HeartbeatHarness {
   }
 
   std::shared_ptr<Cluster> cluster = std::make_shared<Cluster>();
-  Instant now = coordination::kTestStart;
+  Instant now = coordinators::kTestStart;
   std::unique_ptr<Protocol> protocol;  // the constructor of the derived class creates it
-  std::vector<coordination::EncodedRecord> log;
+  std::vector<coordinators::EncodedRecord> log;
 
  protected:
   virtual std::unique_ptr<Protocol> make() const = 0;
@@ -68,7 +68,7 @@ class HeartbeatHarness {
   }
 
  private:
-  void replay(const coordination::EncodedRecord& bytes) {
+  void replay(const coordinators::EncodedRecord& bytes) {
     const auto read = decoded<Record>(bytes);
     ASSERT_TRUE(read);
     if constexpr (requires { protocol->replay(*read, now); }) {

@@ -22,7 +22,7 @@ inline std::string hex(ByteView bytes) {
 }
 
 template <class Record>
-std::optional<Record> decoded(const coordination::EncodedRecord& bytes) {
+std::optional<Record> decoded(const coordinators::EncodedRecord& bytes) {
   return RecordFormat<Record>::decode(bytes.key,
                                       bytes.value ? std::optional<ByteView>(*bytes.value) : std::nullopt);
 }

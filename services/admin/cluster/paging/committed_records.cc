@@ -5,7 +5,7 @@
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/paging/readable_log.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 // Small at first: a merge of many partitions may need only one record from each.
@@ -72,4 +72,4 @@ Result<std::int64_t, ClusterError> walk_committed(const ReadableLog& log, std::i
   return std::min(position.offset, end);
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

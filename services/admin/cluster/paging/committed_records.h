@@ -8,7 +8,7 @@
 #include "records/record.h"
 #include "services/admin/model.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 class ReadableLog;
 
@@ -35,4 +35,4 @@ Result<std::int64_t, ClusterError> walk_committed(const ReadableLog& log, std::i
                                                   std::int64_t& bytes_left,
                                                   const std::function<WalkOn(const CommittedRecord&)>& show);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

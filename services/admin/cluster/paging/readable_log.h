@@ -9,7 +9,7 @@
 #include "common/result.h"
 #include "services/admin/model.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 // Methods block.
 class ReadableLog {
@@ -31,4 +31,4 @@ class ReadableLog {
   virtual Result<std::optional<std::int64_t>, ClusterError> offset_at(std::int64_t timestamp_ms) const = 0;
 };
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

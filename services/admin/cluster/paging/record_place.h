@@ -10,7 +10,7 @@
 #include "services/admin/cluster/paging/readable_log.h"
 #include "services/admin/model.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 // A partition to read, with the start and end offsets it had when the request arrived.
 struct PartitionRange {
@@ -35,4 +35,4 @@ struct RecordPlace {
   }
 };
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

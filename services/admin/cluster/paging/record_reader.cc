@@ -8,7 +8,7 @@
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/paging/record_tail.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 using protocol::ErrorCode;
@@ -156,4 +156,4 @@ Result<RecordPage, ClusterError> read_page(std::span<const ReadablePartition> lo
   return PageReader(logs, query).read();
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

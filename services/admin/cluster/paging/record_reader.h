@@ -7,7 +7,7 @@
 #include "services/admin/cluster/paging/readable_log.h"
 #include "services/admin/service.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 struct ReadablePartition {
   std::int32_t partition = 0;
@@ -22,4 +22,4 @@ Result<RecordPage, ClusterError> read_page(std::span<const ReadablePartition> lo
 // The last of all partitions of a topic, which are merged. The error says that there are too many.
 Result<std::int32_t, ClusterError> last_merged_partition(std::size_t partitions);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -6,7 +6,7 @@
 #include "common/resources/large_work.h"
 #include "services/admin/cluster/paging/record_place.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 // A search counts at least this much for a partition that it reads, which bounds the number of its requests.
@@ -206,4 +206,4 @@ Result<RecordPage, ClusterError> search_page(std::span<const ReadablePartition> 
                                                                 : MergedSearch(logs, query).read();
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -3,7 +3,7 @@
 
 #include "services/admin/cluster/paging/record_reader.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 // As read_page(), for a query with a search. Each log is searched between its start offset and its last
 // stable offset. The part before a partition's next offset is done or, with the newest first, the part
@@ -11,4 +11,4 @@ namespace barnabas::admin::cluster {
 Result<RecordPage, ClusterError> search_page(std::span<const ReadablePartition> logs,
                                              const RecordQuery& query);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

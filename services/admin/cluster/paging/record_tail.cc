@@ -3,7 +3,7 @@
 #include <deque>
 #include <set>
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 using Places = std::deque<RecordPlace>;
@@ -91,4 +91,4 @@ std::optional<ClusterError> find_tail(std::span<PartitionRange> ranges, std::int
   return std::nullopt;
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

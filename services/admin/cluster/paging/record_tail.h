@@ -7,7 +7,7 @@
 
 #include "services/admin/cluster/paging/record_place.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 // A search reads the partitions and keeps an entry in memory for each record of the tail.
 inline constexpr std::int64_t kTailMax = 10'000;
@@ -18,4 +18,4 @@ inline constexpr std::int64_t kTailMax = 10'000;
 std::optional<ClusterError> find_tail(std::span<PartitionRange> ranges, std::int64_t count,
                                       std::int64_t& bytes_left);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

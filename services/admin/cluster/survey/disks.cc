@@ -4,7 +4,7 @@
 #include "services/admin/cluster/cluster.h"
 #include "services/admin/cluster/errors.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 Outcome<std::map<DiskName, DiskUse>> disk_uses(Requester& requester) {
   const auto brokers = broker_ids(requester);
@@ -25,4 +25,4 @@ Outcome<std::map<DiskName, DiskUse>> disk_uses(Requester& requester) {
   return uses;
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

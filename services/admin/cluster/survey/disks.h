@@ -5,10 +5,10 @@
 
 #include "services/admin/cluster/survey/history.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 // Leaves out brokers that do not respond within three seconds, and those before Kafka 3.3, which do not know
 // their free space.
 Outcome<std::map<DiskName, DiskUse>> disk_uses(Requester& requester);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -12,7 +12,7 @@
 #include "services/admin/cluster/records.h"
 #include "services/admin/cluster/topics.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 constexpr std::size_t kProbesMax = 200;
@@ -180,4 +180,4 @@ Outcome<GroupStates> with_lags(Requester& requester, GroupStates groups, const G
   return groups;
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -8,7 +8,7 @@
 
 #include "services/admin/cluster/errors.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 // A partition in which a group has an offset, or which one of its members reads.
 struct GroupPosition {
@@ -42,4 +42,4 @@ Outcome<GroupStates> with_offsets(Requester& requester, GroupStates groups);
 Outcome<GroupStates> with_lags(Requester& requester, GroupStates groups,
                                const GroupStates* earlier = nullptr);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

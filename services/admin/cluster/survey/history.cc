@@ -4,7 +4,7 @@
 #include <numeric>
 #include <set>
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 using Counts = std::map<std::string_view, std::optional<std::int64_t>>;
@@ -153,4 +153,4 @@ std::vector<HistoryPoint> History::points(const std::optional<std::string>& topi
   return all;
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

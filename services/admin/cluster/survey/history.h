@@ -14,7 +14,7 @@
 #include "services/admin/cluster/survey/group_states.h"
 #include "services/admin/cluster/survey/progress.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 struct TopicEnds {
   std::string topic_id;
@@ -113,4 +113,4 @@ class History {
   std::int64_t topics_ms_ = 0, groups_ms_ = 0;  // when these two were read; 0: never
 };
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

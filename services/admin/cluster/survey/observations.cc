@@ -4,7 +4,7 @@
 
 #include "common/clock.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 client::ClusterQuestion observing(const ServiceParts& service, std::vector<TopicPartition> partitions) {
@@ -91,4 +91,4 @@ Observations collect_observations(const ServiceParts& service, const Requester& 
   return all;
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -12,7 +12,7 @@
 #include "services/admin/cluster/damaged_replica.h"
 #include "services/admin/service.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 // A connection that has fetched from an observed partition.
 struct PartitionReader {
@@ -64,4 +64,4 @@ Observations collect_observations(const ServiceParts& service, const Requester& 
                                   const std::set<std::int32_t>& brokers,
                                   std::vector<TopicPartition> partitions);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

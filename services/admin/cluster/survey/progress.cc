@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 constexpr std::int64_t kBacklogSamples = 6;
@@ -141,4 +141,4 @@ std::vector<TopicPartition> doubtful_partitions(const Progress& progress) {
   return {found.begin(), found.end()};
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -12,7 +12,7 @@
 
 #include "services/admin/cluster/survey/group_states.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 // What every consumer can read: up to the last stable offset, which is exclusive.
 using ReadableRanges = std::map<TopicPartition, OffsetRange>;
@@ -72,4 +72,4 @@ Progress follow_progress(const Progress& before, const GroupStates& groups, cons
 // fetches tell whether such a member is stuck.
 std::vector<TopicPartition> doubtful_partitions(const Progress& progress);
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

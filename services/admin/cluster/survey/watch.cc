@@ -10,7 +10,7 @@
 #include "services/admin/cluster/survey/observations.h"
 #include "services/admin/cluster/topics.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 namespace {
 
 constexpr std::chrono::seconds kSampleTimeout(10);
@@ -139,4 +139,4 @@ void Watch::take_sample(Requester& requester) {
   if (disks) observe_readers(parts_, requester, doubtful_partitions(*progress));  // needs the same right
 }
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

@@ -8,7 +8,7 @@
 #include "services/admin/cluster/survey/history.h"
 #include "services/admin/service.h"
 
-namespace barnabas::admin::cluster {
+namespace barnabas::services::cluster {
 
 // Samples from each look at the history until 360 intervals later. Waits on a timer of the sender, and
 // samples on a thread that may block. Any thread. A service owns it.
@@ -41,4 +41,4 @@ class Watch : public std::enable_shared_from_this<Watch> {
   std::uint64_t round_ GUARDED_BY(mutex_) = 0;  // the timers of earlier rounds do nothing
 };
 
-}  // namespace barnabas::admin::cluster
+}  // namespace barnabas::services::cluster

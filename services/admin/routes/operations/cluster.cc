@@ -10,7 +10,7 @@
 #include "services/admin/row.h"
 #include "services/admin/time_text.h"
 
-namespace barnabas::admin::operations {
+namespace barnabas::services::operations {
 namespace {
 
 Json quorum_members(std::vector<protocol::DescribeQuorumResponse::ReplicaState> members,
@@ -250,4 +250,4 @@ Rows cluster_rows() {
   };
 }
 
-}  // namespace barnabas::admin::operations
+}  // namespace barnabas::services::operations

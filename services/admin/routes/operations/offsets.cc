@@ -9,7 +9,7 @@
 #include "services/admin/row.h"
 #include "services/admin/time_text.h"
 
-namespace barnabas::admin::operations {
+namespace barnabas::services::operations {
 namespace {
 
 using cluster::Offsets;
@@ -212,4 +212,4 @@ Rows offset_rows() {
   };
 }
 
-}  // namespace barnabas::admin::operations
+}  // namespace barnabas::services::operations

@@ -3,7 +3,7 @@
 #include "common/strings/text.h"
 #include "services/admin/cluster/cluster.h"
 
-namespace barnabas::admin::operations {
+namespace barnabas::services::operations {
 
 std::vector<std::int32_t> ids_in(JsonFields& fields, std::string_view name) {
   std::vector<std::int32_t> ids;
@@ -97,4 +97,4 @@ Json partition_fields(const TopicPartition& partition) {
   return {{"topic_name", partition.topic}, {"partition_id", partition.partition}};
 }
 
-}  // namespace barnabas::admin::operations
+}  // namespace barnabas::services::operations

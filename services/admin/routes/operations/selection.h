@@ -10,7 +10,7 @@
 #include "services/admin/cluster/topics.h"
 #include "services/admin/job.h"
 
-namespace barnabas::admin::operations {
+namespace barnabas::services::operations {
 
 // Partitions by topic. A topic without partitions stands for all of them, no topic for all topics.
 using Selection = std::map<std::string, std::set<std::int32_t>>;
@@ -37,4 +37,4 @@ std::vector<std::int32_t> ids_in(JsonFields& fields, std::string_view name);
 // The fields `topic_name` and `partition_id`.
 Json partition_fields(const TopicPartition& partition);
 
-}  // namespace barnabas::admin::operations
+}  // namespace barnabas::services::operations

@@ -8,7 +8,7 @@
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 
-namespace barnabas::admin::operations {
+namespace barnabas::services::operations {
 namespace {
 
 // Values by name; null is nullopt.
@@ -244,4 +244,4 @@ Rows setting_rows() {
   };
 }
 
-}  // namespace barnabas::admin::operations
+}  // namespace barnabas::services::operations

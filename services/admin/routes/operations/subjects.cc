@@ -3,7 +3,7 @@
 #include "services/admin/list.h"
 #include "services/admin/row.h"
 
-namespace barnabas::admin::operations {
+namespace barnabas::services::operations {
 namespace {
 
 // Returns whether the job goes on.
@@ -167,4 +167,4 @@ Rows subject_rows() {
           "SubjectVersion")};
 }
 
-}  // namespace barnabas::admin::operations
+}  // namespace barnabas::services::operations

@@ -14,7 +14,7 @@
 #include "services/admin/row.h"
 #include "services/admin/time_text.h"
 
-namespace barnabas::admin::operations {
+namespace barnabas::services::operations {
 namespace {
 
 using cluster::Ages;
@@ -338,4 +338,4 @@ Rows summary_rows() {
   };
 }
 
-}  // namespace barnabas::admin::operations
+}  // namespace barnabas::services::operations

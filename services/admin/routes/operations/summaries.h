@@ -8,7 +8,7 @@
 #include "services/admin/cluster/survey/history.h"
 #include "services/admin/job.h"
 
-namespace barnabas::admin::operations {
+namespace barnabas::services::operations {
 
 // The groups that the user may describe, or `only` one. Without positions.
 cluster::GroupStates visible_groups(Job& job, const std::optional<std::string>& only = {});
@@ -28,4 +28,4 @@ class Rebalances {
   ByGroup noted_, sampled_;
 };
 
-}  // namespace barnabas::admin::operations
+}  // namespace barnabas::services::operations

@@ -10,7 +10,7 @@
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 
-namespace barnabas::admin::operations {
+namespace barnabas::services::operations {
 namespace {
 
 Json transaction_json(const Job& job, const Transaction& transaction) {
@@ -208,4 +208,4 @@ Rows transaction_rows() {
   };
 }
 
-}  // namespace barnabas::admin::operations
+}  // namespace barnabas::services::operations

@@ -8,7 +8,7 @@
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/job.h"
 
-namespace barnabas::admin::operations {
+namespace barnabas::services::operations {
 
 using client::ActiveProducer;
 using client::Transaction;
@@ -23,4 +23,4 @@ using ActiveProducers = std::map<std::pair<TopicPartition, std::int64_t>, Active
 
 ActiveProducers active_producers(Job& job, const cluster::Leaders& leaders);
 
-}  // namespace barnabas::admin::operations
+}  // namespace barnabas::services::operations

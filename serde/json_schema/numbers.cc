@@ -1,4 +1,4 @@
-#include "serde/json/numbers.h"
+#include "serde/json_schema/numbers.h"
 
 #include <openssl/bn.h>
 

@@ -1,4 +1,4 @@
-#include "apps/container/redpanda_config.h"
+#include "apps/container/redpanda/config.h"
 
 #include <yaml-cpp/yaml.h>
 

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <ctime>
 
-#include "serde/json/applied.h"
-#include "serde/json/numbers.h"
+#include "serde/json_schema/applied.h"
+#include "serde/json_schema/numbers.h"
 
 namespace barnabas::serde::json_schema {
 namespace {

@@ -1,4 +1,4 @@
-#include "serde/json/applied.h"
+#include "serde/json_schema/applied.h"
 
 #include <unordered_set>
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <set>
 
-#include "serde/json/applied.h"
-#include "serde/json/numbers.h"
-#include "serde/json/parts.h"
+#include "serde/json_schema/applied.h"
+#include "serde/json_schema/numbers.h"
+#include "serde/json_schema/parts.h"
 
 namespace barnabas::serde::json_schema {
 namespace {

@@ -1,4 +1,4 @@
-#include "serde/json/parts.h"
+#include "serde/json_schema/parts.h"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 // JSON Schema as a Schema.
 #include "serde/java_json.h"
-#include "serde/json/documents.h"
+#include "serde/json_schema/documents.h"
 
 namespace barnabas::serde {
 namespace {

@@ -4,7 +4,7 @@
 #include <set>
 #include <string>
 
-#include "apps/container/redpanda_config.h"
+#include "apps/container/redpanda/config.h"
 
 namespace barnabas::apps::redpanda {
 

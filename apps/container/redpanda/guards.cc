@@ -1,4 +1,4 @@
-#include "apps/container/redpanda_guards.h"
+#include "apps/container/redpanda/guards.h"
 
 #include <algorithm>
 #include <stdexcept>

@@ -1,7 +1,7 @@
 // Divides a JSON Schema into parts with one meaning each, which can be compared.
 #pragma once
 
-#include "serde/json/documents.h"
+#include "serde/json_schema/documents.h"
 
 namespace barnabas::serde::json_schema {
 

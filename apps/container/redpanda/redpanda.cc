@@ -1,9 +1,9 @@
-#include "apps/container/redpanda.h"
+#include "apps/container/redpanda/redpanda.h"
 
 #include <algorithm>
 #include <stdexcept>
 
-#include "apps/container/redpanda_guards.h"
+#include "apps/container/redpanda/guards.h"
 #include "client/admin/redpanda_properties.h"
 #include "common/hashing/xxhash.h"
 #include "common/strings/joined.h"

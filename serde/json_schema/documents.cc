@@ -1,9 +1,9 @@
-#include "serde/json/documents.h"
+#include "serde/json_schema/documents.h"
 
 #include <algorithm>
 
 #include "serde/java_json.h"
-#include "serde/json/numbers.h"
+#include "serde/json_schema/numbers.h"
 
 namespace barnabas::serde::json_schema {
 namespace {

@@ -2,7 +2,7 @@
 // unevaluatedItems are left with.
 #pragma once
 
-#include "serde/json/documents.h"
+#include "serde/json_schema/documents.h"
 
 namespace barnabas::serde::json_schema {
 

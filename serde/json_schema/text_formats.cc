@@ -3,7 +3,7 @@
 #include <arpa/inet.h>
 
 #include "common/strings/iso_time.h"
-#include "serde/json/documents.h"
+#include "serde/json_schema/documents.h"
 
 namespace barnabas::serde::json_schema {
 namespace {

@@ -1,6 +1,6 @@
 // Form::kPlain. Kafka Connect's converter puts the name of a logical type into the title of a schema.
 #include "common/encoding/base64.h"
-#include "serde/json/applied.h"
+#include "serde/json_schema/applied.h"
 #include "serde/plain_values.h"
 
 namespace barnabas::serde::json_schema {
