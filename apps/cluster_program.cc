@@ -23,7 +23,7 @@ namespace {
 
 const Logger cluster_logger("apps.Cluster");
 
-constexpr std::size_t kNodesMax = 16;
+constexpr std::size_t kMaxNodes = 16;
 
 constexpr tools::Option kOptions[] = {{"nodes", "N", {}},        {"port", "PORT", {}},
                                       {"http-port", "PORT", {}}, {"directory", "DIR", {}},
@@ -64,8 +64,8 @@ Result<ClusterRun, std::string> parse(tools::Arguments arguments) {
   node::LocalCluster::Settings settings;
   for (const std::string& value : options->values("nodes")) {
     settings.nodes = parse_number<std::size_t>(value).value_or(0);
-    if (settings.nodes < 1 || settings.nodes > kNodesMax)
-      return unexpected(concat("--nodes needs a number from 1 to ", kNodesMax, ", not '", value, "'"));
+    if (settings.nodes < 1 || settings.nodes > kMaxNodes)
+      return unexpected(concat("--nodes needs a number from 1 to ", kMaxNodes, ", not '", value, "'"));
   }
   for (const auto& [name, port] : {std::pair("port", &settings.port), {"http-port", &settings.http_port}}) {
     for (const std::string& value : options->values(name)) {
@@ -87,7 +87,7 @@ Result<ClusterRun, std::string> parse(tools::Arguments arguments) {
       continue;
     }
     settings.first_id = parse_number<std::int32_t>(value).value_or(-1);
-    if (settings.first_id < 0 || settings.first_id > INT32_MAX - static_cast<std::int32_t>(kNodesMax))
+    if (settings.first_id < 0 || settings.first_id > INT32_MAX - static_cast<std::int32_t>(kMaxNodes))
       return unexpected(concat(key, " needs the id of the first node, not '", value, "'"));
   }
   return ClusterRun{std::move(settings), options->has("temporary")};

@@ -8,7 +8,7 @@
 #include "apps/stop_signals.h"
 #include "network/http/server.h"
 #include "node/admin_token.h"
-#include "services/admin/cluster/survey/watch.h"
+#include "services/admin/cluster/sampling/watch.h"
 #include "services/console/routes.h"
 #include "tools/framework/print.h"
 #include "tools/tools.h"

@@ -59,10 +59,10 @@ DoctorReply ask_router(const http::Router& router, const std::string& target) {
 }
 
 std::int32_t seconds_of(const tools::Options& options, std::string_view name, std::int32_t otherwise) {
-  constexpr std::int32_t kMost = 3600;
+  constexpr std::int32_t kMax = 3600;
   const std::int32_t seconds = options.number<std::int32_t>(name).value_or(otherwise);
-  if (seconds < 1 || seconds > kMost)
-    options.refuse(concat("--", name, " must be from 1 to ", kMost, " seconds."));
+  if (seconds < 1 || seconds > kMax)
+    options.refuse(concat("--", name, " must be from 1 to ", kMax, " seconds."));
   return seconds;
 }
 

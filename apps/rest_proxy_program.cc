@@ -165,7 +165,7 @@ void serve(const SettingsReader& properties, StopSignals& signals,
   const services::rest_proxy::Options options = proxy_options(properties);
   auto http = rest_server_options(properties, threads);
   if (!http) throw tools::illegal_argument(http.error());
-  http->connections_max = services::rest_proxy::kConnectionsMax;
+  http->connections_max = services::rest_proxy::kMaxConnections;
   const auto registry = open_registry(properties);
   const client::SubjectRules subjects = subject_rules(properties);
   const client::ProducerOptions producing = producing_options(properties);

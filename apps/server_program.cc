@@ -52,7 +52,7 @@ Result<End, std::string> run_node(node::ServerConfig config, const node::Server:
                   node::machine_name());
     if (const auto chosen = stack->choose_role(config.texts); !chosen) return unexpected(chosen.error());
   }
-  node::StackSecurity of_copy;
+  node::ZooKeeperSecurity of_copy;
   const auto withdraw = [&] {
     if (stack) stack->withdraw();
     of_copy.stop();

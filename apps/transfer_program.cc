@@ -21,8 +21,8 @@
 namespace barnabas::apps {
 namespace {
 
-constexpr std::chrono::seconds kExportPatience(30);
-constexpr std::size_t kPartBytes = 1 << 20, kPartLines = 4000, kLineBytesMax = 256 << 20;
+constexpr std::chrono::seconds kExportTimeout(30);
+constexpr std::size_t kPartBytes = 1 << 20, kPartLines = 4000, kMaxLineBytes = 256 << 20;
 
 tools::Syntax export_syntax() {
   return tools::connecting(
@@ -111,8 +111,8 @@ std::string export_target(const tools::Options& options) {
 }
 
 // Waits while a partition has no leader.
-http::Response ask_patiently(const http::Router& router, const std::string& target) {
-  const auto end = std::chrono::steady_clock::now() + kExportPatience;
+http::Response ask_with_retries(const http::Router& router, const std::string& target) {
+  const auto end = std::chrono::steady_clock::now() + kExportTimeout;
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds(250))) {
     http::Response response = router.ask({.method = "GET", .path = target});
     if (response.status != 503 || std::chrono::steady_clock::now() >= end) return response;
@@ -129,7 +129,7 @@ int print_lines(tools::Arguments arguments) {
   std::optional<std::string> cursor = "0-0", decoding_error, hidden;
   while (cursor && count < most) {
     const http::Response page =
-        ask_patiently(cluster.router(), concat(target, "&limit=", most - count, "&cursor=", *cursor));
+        ask_with_retries(cluster.router(), concat(target, "&limit=", most - count, "&cursor=", *cursor));
     std::string failure = page.status == 200 ? "" : reason_of(page);
     if (failure.empty() && (std::fwrite(page.body.data(), 1, page.body.size(), stdout) < page.body.size() ||
                             std::fflush(stdout) != 0))
@@ -163,8 +163,8 @@ class LineParts {
   Result<std::string, std::string> next() {
     for (std::size_t searched = 0; !is_at_end_ && held_.find('\n', searched) == std::string::npos;) {
       searched = held_.size();
-      if (searched > kLineBytesMax)
-        return unexpected(concat("A line has more than ", kLineBytesMax >> 20, " MiB."));
+      if (searched > kMaxLineBytes)
+        return unexpected(concat("A line has more than ", kMaxLineBytes >> 20, " MiB."));
       if (!read_more())
         return unexpected(concat("The input cannot be read: ", std::generic_category().message(errno), "."));
     }

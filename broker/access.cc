@@ -34,12 +34,12 @@ std::shared_ptr<const Access::Asker> Access::asker_of(const dispatch::RequestCon
 
 // Only denials that stop a producer or a consumer. Tools try other operations to see whether they may.
 void Access::note_denial(Operation operation, ResourceType type, std::string_view name) const {
-  constexpr int kNotedMax = 10;  // of one request
+  constexpr int kMaxNoted = 10;  // of one request
   using enum ClientEvent::Kind;
   const bool looks_up = operation == Operation::kDescribe &&
                         (asker_->request == "Metadata" || asker_->request == "FindCoordinator");
   if (!looks_up && operation != Operation::kRead && operation != Operation::kWrite) return;
-  if (asker_->denials++ >= kNotedMax) return;
+  if (asker_->denials++ >= kMaxNoted) return;
   asker_->client->note({.kind = type == ResourceType::kTopic   ? kDeniedTopic
                                 : type == ResourceType::kGroup ? kDeniedGroup
                                                                : kDeniedTransaction,

@@ -24,12 +24,12 @@ void AutoTopicCreator::Warnings::warn(const std::string& subject, const std::str
 // As in Kafka, these settings allow sizes that a topic refuses since Kafka 4.
 void AutoTopicCreator::size_segments(controller::CreateTopic& topic, const ConfigLayers& layers,
                                      std::string_view key) const {
-  constexpr std::int64_t kLeastSegmentBytes = 1 << 20;
+  constexpr std::int64_t kMinSegmentBytes = 1 << 20;
   const std::int64_t bytes = layers.integer(key);
-  if (bytes < kLeastSegmentBytes)
-    warnings_->warn(std::string(key), concat("Topic ", topic.name, " gets segments of ", kLeastSegmentBytes,
+  if (bytes < kMinSegmentBytes)
+    warnings_->warn(std::string(key), concat("Topic ", topic.name, " gets segments of ", kMinSegmentBytes,
                                              " bytes, the minimum, instead of ", key, '=', bytes));
-  topic.configs.emplace_back("segment.bytes", std::to_string(std::max(bytes, kLeastSegmentBytes)));
+  topic.configs.emplace_back("segment.bytes", std::to_string(std::max(bytes, kMinSegmentBytes)));
 }
 
 // A small cluster could never have Kafka's default of 3 replicas, so it gets fewer. But a topic keeps its

@@ -6,7 +6,7 @@
 namespace barnabas::broker {
 namespace {
 
-constexpr std::int64_t kObservedMsMax = 3'600'000;
+constexpr std::int64_t kMaxObservedMs = 3'600'000;
 
 bool describes_topic(const Access& access, std::string_view topic) {
   return access.allows_topic(Operation::kDescribe, topic, Audit::kNone);
@@ -34,7 +34,7 @@ void add_observed_events(const ObservationSources& sources, const Access& access
   for (ClientEvent& event : sources.events()) {
     // A created topic is a problem for as long as it exists.
     const bool is_old =
-        now_ms - event.time_ms > kObservedMsMax && event.kind != ClientEvent::Kind::kCreatedTopic;
+        now_ms - event.time_ms > kMaxObservedMs && event.kind != ClientEvent::Kind::kCreatedTopic;
     if (is_old || !describes_subject(access, event)) continue;
     auto& added = response.events.emplace_back();
     added.kind = static_cast<std::int8_t>(event.kind);
@@ -123,11 +123,11 @@ void add_observations(const ObservationSources& sources, const Access& access,
                                                           : protocol::ErrorCode::kClusterAuthorizationFailed);
   if (!is_allowed) return;
   for (const auto& wanted :
-       request.partitions_to_observe | std::views::take(ObservedReaders::kPartitionsMax)) {
+       request.partitions_to_observe | std::views::take(ObservedReaders::kMaxPartitions)) {
     const auto partition = sources.partitions.find(wanted.topic, wanted.partition);
     if (!partition || !describes_topic(access, wanted.topic)) continue;
     auto observed =
-        sources.readers.observe(**partition, std::clamp<std::int64_t>(request.observe_ms, 0, kObservedMsMax));
+        sources.readers.observe(**partition, std::clamp<std::int64_t>(request.observe_ms, 0, kMaxObservedMs));
     if (observed && request.include_observations)
       add_observed_readers(**partition, std::move(*observed), sources.clock.monotonic_ms(), response);
   }

@@ -10,7 +10,7 @@
 namespace barnabas::broker {
 namespace {
 
-constexpr std::size_t kMostKeys = 10'000;
+constexpr std::size_t kMaxKeys = 10'000;
 constexpr std::int32_t kIterations = 4096;  // the fewest that SCRAM allows, as in Kafka: the HMAC is long
 
 // The password is the HMAC in Base64. The salt only has to differ between tokens.
@@ -52,7 +52,7 @@ security::ScramKeys TokenLogins::keys_of(security::ScramHash hash, const std::st
   }
   security::ScramKeys keys = make_keys(secret_, hash, id);
   const MutexLock lock(mutex_);
-  if (keys_.size() >= kMostKeys) keys_.clear();
+  if (keys_.size() >= kMaxKeys) keys_.clear();
   keys_.emplace(std::pair(id, hash), keys);
   return keys;
 }

@@ -11,14 +11,15 @@ namespace {
 
 const Logger addresses_logger("kafka.server.AdvertisedListeners");
 
-constexpr std::size_t kMostClients = 64;  // that are watched at a time, and that are reported in total
-constexpr std::size_t kReturns = 3;       // connections without work that show a client which starts over
+constexpr std::size_t kMaxClients = 64;  // that are watched at a time, and that are reported in total
+constexpr std::size_t kReturns = 3;      // connections without work that show a client which starts over
 
 std::string sentence(const std::string& client_id, const dispatch::ClientConnection& client,
                      const Address& advertised) {
   return concat("Client ", client_id, " at ", client.peer_address, " has connected to ", client.local_address,
                 ":", client.local_port, " and was told to continue at ", advertised.host, ":",
-                advertised.port, ", but has not arrived there within ", UnreachedAddresses::kPatience.count(),
+                advertised.port, ", but has not arrived there within ",
+                UnreachedAddresses::kArrivalTimeout.count(),
                 " seconds. If it cannot reach that address, correct the entry of ", client.listener,
                 " in advertised.listeners, or set barnabas.advertise.adaptive=true");
 }
@@ -32,7 +33,7 @@ ClientEvent event_of(const std::string& client_id, const dispatch::ClientConnect
       .host = client.peer_address,
       .detail = concat("It connected to ", client.local_address, ":", client.local_port,
                        ", was told to continue at ", advertised.host, ":", advertised.port,
-                       ", and did not arrive there within ", UnreachedAddresses::kPatience.count(),
+                       ", and did not arrive there within ", UnreachedAddresses::kArrivalTimeout.count(),
                        " seconds.", client.gone ? " This is normal only if it has ended meanwhile." : "")};
 }
 
@@ -53,7 +54,7 @@ void UnreachedAddresses::told(const dispatch::RequestContext& context, const Add
   std::uint64_t number = 0;
   {
     const MutexLock lock(mutex_);
-    if (missing_.size() >= kMostClients || reported_.size() >= kMostClients ||
+    if (missing_.size() >= kMaxClients || reported_.size() >= kMaxClients ||
         reported_.contains({client.listener, client.peer_address}) ||
         std::ranges::any_of(missing_,
                             [&](const Missing& one) { return one.connection.lock() == context.client; }))
@@ -66,7 +67,7 @@ void UnreachedAddresses::told(const dispatch::RequestContext& context, const Add
   // Recent versions of librdkafka close their first connection as soon as they have the metadata. That looks
   // like a tool that has ended, so it gives an event but no warning.
   auto closing = may_return ? context.client : nullptr;
-  scheduler_.after(kPatience, [this, number, closing = std::move(closing)] {
+  scheduler_.after(kArrivalTimeout, [this, number, closing = std::move(closing)] {
     if (closing && has_ended_idle(closing)) {
       const MutexLock lock(mutex_);
       const auto found = std::ranges::find(missing_, number, &Missing::number);

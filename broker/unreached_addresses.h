@@ -25,7 +25,7 @@ namespace barnabas::broker {
 // writes one warning for each listener and client host with both addresses. Thread-safe.
 class UnreachedAddresses {
  public:
-  static constexpr std::chrono::seconds kPatience{10};
+  static constexpr std::chrono::seconds kArrivalTimeout{10};
 
   // `scheduler` must outlive this object, which must outlive the scheduler's last callback. `note` gets an
   // event with each warning.

@@ -16,8 +16,8 @@ bool listens(const Address& address) {
   return found && std::ranges::any_of(*found, [](const network::SocketAddress& one) {
            const network::UniqueSocket socket(
                ::socket(one.family(), SOCK_STREAM | SOCK_CLOEXEC, IPPROTO_TCP));
-           const timeval patience{0, 500'000};
-           ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+           const timeval timeout{0, 500'000};
+           ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
            return socket.get() >= 0 && ::connect(socket.get(), one.get(), one.size) == 0;
          });
 }

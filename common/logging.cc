@@ -66,7 +66,7 @@ class Levels {
 Mutex write_mutex;
 std::function<void(std::string_view)> replaced_sink GUARDED_BY(write_mutex);
 
-constexpr std::size_t kMostWaitingBytes = 64 << 10;
+constexpr std::size_t kMaxWaitingBytes = 64 << 10;
 
 // Lines delayed by LogBatch, from all threads in order. Never destroyed, like Levels.
 std::string& waiting_lines() REQUIRES(write_mutex) {
@@ -182,7 +182,7 @@ void write_log(LogLevel level, std::string_view name, std::string_view text) {
   if (replaced_sink) return replaced_sink(line);
   std::string& waiting = waiting_lines();
   waiting.append(line).push_back('\n');
-  has_waiting = in_batch && level <= LogLevel::kInfo && waiting.size() < kMostWaitingBytes;
+  has_waiting = in_batch && level <= LogLevel::kInfo && waiting.size() < kMaxWaitingBytes;
   if (!has_waiting) write_waiting();
 }
 

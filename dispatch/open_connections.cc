@@ -8,11 +8,11 @@ namespace barnabas::dispatch {
 namespace {
 
 // Each task fills one place. Delivers the list when the last task has run or was dropped.
-struct ConnectionSurvey {
+struct ConnectionCollector {
   std::vector<OpenConnection> places;
   std::promise<std::vector<OpenConnection>> result;
 
-  ~ConnectionSurvey() {
+  ~ConnectionCollector() {
     std::erase_if(places, [](const OpenConnection& one) { return one.id == 0; });
     std::ranges::sort(places, {}, &OpenConnection::id);
     result.set_value(std::move(places));
@@ -58,13 +58,13 @@ void OpenConnections::remove(network::Connection& connection) {
 }
 
 std::future<std::vector<OpenConnection>> OpenConnections::list() const {
-  const auto survey = std::make_shared<ConnectionSurvey>();
-  auto result = survey->result.get_future();
+  const auto collector = std::make_shared<ConnectionCollector>();
+  auto result = collector->result.get_future();
   const MutexLock lock(mutex_);
-  survey->places.resize(open_.size());
-  auto place = survey->places.begin();
+  collector->places.resize(open_.size());
+  auto place = collector->places.begin();
   for (network::Connection* connection : open_) {
-    connection->post([survey, &own = *place++, connection, client = listed_client(*connection)] {
+    connection->post([collector, &own = *place++, connection, client = listed_client(*connection)] {
       if (!client->gone) own = snapshot_of(*connection, *client);
     });
   }

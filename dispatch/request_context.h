@@ -48,7 +48,7 @@ struct ClientConnection {
   mutable Mutex client_id_mutex;
 
   void has_sent(std::string_view id) {
-    id = id.substr(0, ClientEvents::kTextBytesMax);
+    id = id.substr(0, ClientEvents::kMaxTextBytes);
     if (client_id == id) return;
     const MutexLock lock(client_id_mutex);
     client_id = id;

@@ -16,7 +16,7 @@ using Json = json::Value;
 
 // The maximum number of topics, and of partitions of each, in a line: a fetch may name ten thousand
 // partitions.
-constexpr std::size_t kMostPartitions = 1000;
+constexpr std::size_t kMaxPartitions = 1000;
 
 // Kafka's constant for an API: LIST_OFFSETS for ListOffsets.
 std::string constant_name(std::string_view name) {
@@ -59,7 +59,7 @@ void RequestTrace::sent(std::int64_t elapsed_ns) {
 
 void RequestTrace::add_partition(std::string_view name, const Uuid& id, std::int32_t partition) {
   if (topics_.empty() || topics_.back().name != name || topics_.back().id != id) {
-    if (topics_.size() == kMostPartitions) {
+    if (topics_.size() == kMaxPartitions) {
       ++partitions_left_out_;
       return;
     }
@@ -67,7 +67,7 @@ void RequestTrace::add_partition(std::string_view name, const Uuid& id, std::int
   }
   if (partition < 0) return;
   std::vector<std::int32_t>& partitions = topics_.back().partitions;
-  if (partitions.size() < kMostPartitions) {
+  if (partitions.size() < kMaxPartitions) {
     partitions.push_back(partition);
   } else {
     ++partitions_left_out_;

@@ -16,7 +16,7 @@ namespace barnabas::network {
 namespace {
 
 constexpr std::size_t kLengthBytes = 4;
-constexpr std::size_t kStashMin = 256;
+constexpr std::size_t kMinStash = 256;
 constexpr std::size_t kSmallBytes = 256;
 
 // The owners of a delivered frame's memory, one type for each place.
@@ -75,7 +75,7 @@ std::string_view other_protocol(std::string_view start, FrameBuffer::Peer peer) 
 
 std::span<std::uint8_t> ReceiveArena::room() {
   if (slab_ && slab_.unique()) filled_ = 0;
-  if (!slab_ || Slab::kBytes - filled_ < kRoomMin) {
+  if (!slab_ || Slab::kBytes - filled_ < kMinRoom) {
     slab_ = pool_->take();
     filled_ = 0;
   }
@@ -143,7 +143,7 @@ void FrameBuffer::make_room() {
   }
   if (end_ < stash_.capacity()) return;
   if (end_ >= kClaimBytes && wanted() <= Slab::kBytes) return move_to_slab();
-  stash_.grow(std::min(std::max(wanted(), kStashMin), std::max(stash_.capacity() * 2, kStashMin)));
+  stash_.grow(std::min(std::max(wanted(), kMinStash), std::max(stash_.capacity() * 2, kMinStash)));
   held_.resize(static_cast<std::int64_t>(stash_.capacity()));
 }
 
@@ -270,7 +270,7 @@ void FrameBuffer::move_to_slab() {
 
 void FrameBuffer::move_to_stash() {
   RawBuffer fresh;
-  fresh.grow(std::max(kStashMin, rest()));
+  fresh.grow(std::max(kMinStash, rest()));
   std::memcpy(fresh.data(), base() + begin_, rest());
   end_ = rest();
   begin_ = 0;

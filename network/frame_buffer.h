@@ -23,7 +23,7 @@ class ReceiveArena {
  public:
   explicit ReceiveArena(std::shared_ptr<SlabPool> pool) : pool_(std::move(pool)) {}
 
-  // Free space of at least kRoomMin bytes, valid until the next call of room() or claim().
+  // Free space of at least kMinRoom bytes, valid until the next call of room() or claim().
   std::span<std::uint8_t> room();
   void fill(std::size_t bytes) { filled_ += bytes; }
   // Another reference to the slab that room() returned space in.
@@ -34,7 +34,7 @@ class ReceiveArena {
   SlabRef claim() { return std::exchange(slab_, {}); }
   SlabRef take_slab() { return pool_->take(); }
 
-  static constexpr std::size_t kRoomMin = 64 * 1024;
+  static constexpr std::size_t kMinRoom = 64 * 1024;
 
  private:
   const std::shared_ptr<SlabPool> pool_;

@@ -22,7 +22,7 @@ IoThreads::~IoThreads() {
 void IoThreads::resize(std::size_t threads) {
   const MutexLock lock(resizing_);
   if (stopped_) return;
-  const std::size_t wanted = std::clamp<std::size_t>(threads ? threads : usable_processors(), 1, kThreadsMax);
+  const std::size_t wanted = std::clamp<std::size_t>(threads ? threads : usable_processors(), 1, kMaxThreads);
   for (std::size_t index = size(); index < wanted; ++index) {
     loops_[index] = std::make_shared<EventLoop>(static_cast<std::uint8_t>(index), concat(name_, '-', index));
     size_.store(index + 1, std::memory_order_release);

@@ -52,12 +52,12 @@ class IoThreads final : public Scheduler {
   void stop();
 
  private:
-  static constexpr std::size_t kThreadsMax = 255;  // timer ids have eight bits for the loop's index
+  static constexpr std::size_t kMaxThreads = 255;  // timer ids have eight bits for the loop's index
 
   const std::string name_;
   Mutex resizing_;
   bool stopped_ GUARDED_BY(resizing_) = false;
-  std::array<std::shared_ptr<EventLoop>, kThreadsMax> loops_;  // the first size_ are set and never change
+  std::array<std::shared_ptr<EventLoop>, kMaxThreads> loops_;  // the first size_ are set and never change
   std::atomic<std::size_t> size_{0};
   std::atomic<std::size_t> in_use_{0};
   std::map<std::string_view, WorkQueue> queues_;  // by the name of their work

@@ -28,10 +28,10 @@ const Logger listener_logger("network.Listener");
 constexpr int kAcceptsPerTurn = 64;
 // If the backlog is full, a client connects only a second later, with its first retransmission. Kafka's
 // default of 50 is too small for many consumers that start at once on the broker's machine.
-constexpr int kLeastBacklog = 1024;
+constexpr int kMinBacklog = 1024;
 constexpr std::chrono::milliseconds kPauseWithoutDescriptors(100);
 constexpr std::int64_t kLogIntervalNs = 1'000'000'000;
-constexpr int kMostHeld = 1000;
+constexpr int kMaxHeld = 1000;
 
 std::atomic<std::uint64_t>& connection_ids() {
   static std::atomic<std::uint64_t> next{1};
@@ -56,7 +56,7 @@ Result<int, std::string> open_socket(const ListenerOptions& options, const Socke
                    static_cast<socklen_t>(options.congestion_control.size())) != 0) {
     failed = concat("congestion control ", options.congestion_control, ": ", error_text(errno));
   } else if (::bind(socket, address.get(), address.size) != 0 ||
-             ::listen(socket, std::max(options.backlog, kLeastBacklog)) != 0) {
+             ::listen(socket, std::max(options.backlog, kMinBacklog)) != 0) {
     failed = error_text(errno);
   }
   if (failed.empty()) return socket;
@@ -255,7 +255,7 @@ void Listener::admit(int socket, const SocketAddress& peer) {
 // it notices at once.
 void Listener::close_later(int socket, std::chrono::milliseconds delay) {
   UniqueSocket refused(socket);
-  if (held_->load() >= kMostHeld) return;
+  if (held_->load() >= kMaxHeld) return;
   held_->fetch_add(1);
   resources_.threads->after(delay, [refused = std::move(refused), held = held_] { held->fetch_sub(1); });
 }

@@ -21,7 +21,7 @@ class ReadCoalescing {
     if (requests == 0) return;
     // After a pause, the client must again have sent many requests. If not, the pause only added latency.
     if (std::exchange(paused_, false)) runs_ahead_ = false;
-    runs_ahead_ |= requests > kMostAwaited;
+    runs_ahead_ |= requests > kMaxAwaited;
   }
 
   // Call after handling requests; `bytes` were received. Returns true if the next read should wait for
@@ -36,7 +36,7 @@ class ReadCoalescing {
  private:
   // Kafka clients that preserve order send at most this many requests before they wait for a response
   // (max.in.flight.requests.per.connection). A pause would reduce their throughput.
-  static constexpr std::uint64_t kMostAwaited = 5;
+  static constexpr std::uint64_t kMaxAwaited = 5;
   static constexpr std::size_t kBurstBytes = 16 * 1024;
   static constexpr std::int64_t kSustainedNs = 1'000'000;  // between bursts
 

@@ -15,7 +15,7 @@ namespace {
 constexpr char kSocksVersion = 5, kSocksLoginVersion = 1;
 constexpr char kWithoutLogin = 0, kWithPassword = 2;  // methods
 constexpr char kIpv4 = 1, kHostName = 3, kIpv6 = 4;   // types of addresses
-constexpr std::size_t kMostNameBytes = 255;
+constexpr std::size_t kMaxNameBytes = 255;
 // By the code in a reply, from 1 on.
 constexpr std::array<std::string_view, 8> kSocksFailures{
     "general failure",       "not allowed by its rules",  "network unreachable",
@@ -34,7 +34,7 @@ bool is_visible(char letter) {
 
 Result<std::string, std::string> TunnelHandshake::begin() const {
   // The name comes from a broker's response, and must not add lines to the request.
-  if (host_.empty() || host_.size() > kMostNameBytes || !std::ranges::all_of(host_, is_visible))
+  if (host_.empty() || host_.size() > kMaxNameBytes || !std::ranges::all_of(host_, is_visible))
     return unexpected(std::string("the server's name is invalid"));
   if (tunnel_.kind == Tunnel::Kind::kSocks5) {
     return tunnel_.user.empty() ? std::string{kSocksVersion, 1, kWithoutLogin}
@@ -53,8 +53,8 @@ Result<std::string, std::string> TunnelHandshake::begin() const {
 
 Result<std::string, std::string> TunnelHandshake::take(std::string_view received) {
   answer_ += received;
-  if (answer_.size() > kMostAnswerBytes)
-    return unexpected(concat("its answer has more than ", kMostAnswerBytes, " bytes"));
+  if (answer_.size() > kMaxAnswerBytes)
+    return unexpected(concat("its answer has more than ", kMaxAnswerBytes, " bytes"));
   return tunnel_.kind == Tunnel::Kind::kSocks5 ? take_socks() : take_http();
 }
 

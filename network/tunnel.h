@@ -16,7 +16,7 @@ namespace barnabas::network {
 // which the client sends first. Single-threaded.
 class TunnelHandshake {
  public:
-  static constexpr std::size_t kMostAnswerBytes = 16 * 1024;
+  static constexpr std::size_t kMaxAnswerBytes = 16 * 1024;
 
   // The user and the password of `tunnel` have up to 255 bytes each.
   TunnelHandshake(Tunnel tunnel, std::string host, std::uint16_t port)

@@ -15,7 +15,7 @@
 #include "node/starting_api.h"
 #include "node/test_controls/kept_endpoint.h"
 #include "services/admin/api.h"
-#include "services/admin/cluster/survey/watch.h"
+#include "services/admin/cluster/sampling/watch.h"
 #include "services/console/routes.h"
 #include "services/registry/service.h"
 #include "services/rest_proxy/rest_proxy.h"
@@ -267,7 +267,7 @@ Result<void, std::string> HttpServices::open_others() {
         !opened)
       return opened;
   if (!rest_proxy_) return {};
-  return open_other(rest_server_, "rest", {.connections_max = services::rest_proxy::kConnectionsMax},
+  return open_other(rest_server_, "rest", {.connections_max = services::rest_proxy::kMaxConnections},
                     "GET,POST,PUT,PATCH,DELETE", rest_proxy_->router());
 }
 

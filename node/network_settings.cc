@@ -57,8 +57,8 @@ std::map<std::string, std::int64_t, std::less<>> limits_of_listeners(const broke
 
 // A growing frame briefly takes twice its size, and the node itself has about 24 MiB.
 std::int64_t largest_in_container() {
-  constexpr std::int64_t kHalfOfNode = 12 << 20, kLeast = 4 << 20;
-  return std::max(shares::kOneRequest.bytes() - kHalfOfNode, kLeast);
+  constexpr std::int64_t kHalfOfNode = 12 << 20, kMin = 4 << 20;
+  return std::max(shares::kOneRequest.bytes() - kHalfOfNode, kMin);
 }
 
 }  // namespace

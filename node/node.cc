@@ -20,7 +20,7 @@ Node::Node(const broker::NodeEnvironment& environment, broker::LiveConfigs& conf
       own_authorization_(*configs.layers()),
       token_logins_(*configs.layers(), environment.clock),
       broker_(std::make_unique<broker::Broker>(shared_)),
-      survey_dispatcher_(survey_apis_, environment.clock, nullptr) {}
+      probe_dispatcher_(probe_apis_, environment.clock, nullptr) {}
 
 Node::~Node() {
   stop();
@@ -32,7 +32,7 @@ void Node::consult(const security::OtherAcls& acls) {
 }
 
 Result<void, std::string> Node::start() {
-  auto quorum = find_quorum(shared_, [this] { answer_surveys(); });
+  auto quorum = find_quorum(shared_, [this] { answer_probes(); });
   if (!quorum) return unexpected(std::move(quorum.error()));
   const QuorumPlace& place = quorum->place;
   broker_->use_quorum(std::move(quorum->remote));
@@ -46,16 +46,16 @@ Result<void, std::string> Node::start() {
   return {};
 }
 
-void Node::answer_surveys() {
-  survey_apis_.add<protocol::DescribeClusterRequest, protocol::DescribeClusterResponse>(
+void Node::answer_probes() {
+  probe_apis_.add<protocol::DescribeClusterRequest, protocol::DescribeClusterResponse>(
       [](const auto&, auto&&, auto reply) {
         protocol::DescribeClusterResponse response;
         response.error_code = protocol::wire(broker::kWaitsForCluster);
         response.error_message = "This controller has no cluster yet.";
         reply.send(response);
       });
-  shared_.add_connection_apis(survey_apis_, shared_.metadata);
-  if (hooks_.serve_survey) hooks_.serve_survey(survey_dispatcher_);
+  shared_.add_connection_apis(probe_apis_, shared_.metadata);
+  if (hooks_.serve_probe) hooks_.serve_probe(probe_dispatcher_);
 }
 
 Result<void, std::string> Node::start_metadata(const QuorumPlace& place) {

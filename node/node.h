@@ -41,7 +41,7 @@ struct NodeHooks {
   // controllers, or at a new address, that is before the broker is ready.
   std::function<void(const dispatch::Dispatcher&)> serve_controllers = {};
   // Called from start() if a new controller waits for a cluster: others that do the same need these APIs.
-  std::function<void(const dispatch::Dispatcher&)> serve_survey = {};
+  std::function<void(const dispatch::Dispatcher&)> serve_probe = {};
   // This node has founded a cluster, but is a voter of an older one. Any thread, and repeatedly.
   std::function<void(const std::string& reason)> found_other_cluster = {};
   controller::Arbiter* arbiter = nullptr;
@@ -106,7 +106,7 @@ class Node {
   bool set_trouble(std::string reason);
 
  private:
-  void answer_surveys();
+  void answer_probes();
   Result<void, std::string> start_metadata(const QuorumPlace& place);
   void serve_controllers();
 
@@ -119,8 +119,8 @@ class Node {
   broker::TokenLogins token_logins_;
   std::unique_ptr<ControllerRole> controller_;  // null until the directories are open
   const std::unique_ptr<broker::Broker> broker_;
-  dispatch::ApiTable survey_apis_;
-  dispatch::Dispatcher survey_dispatcher_;
+  dispatch::ApiTable probe_apis_;
+  dispatch::Dispatcher probe_dispatcher_;
   mutable Mutex trouble_mutex_;
   std::string trouble_ GUARDED_BY(trouble_mutex_);
   bool stopped_ = false;

@@ -62,12 +62,12 @@ class OwnNode final : public services::Node {
   }
   // The other brokers have about as many groups as this one.
   bool is_small() const override {
-    constexpr std::size_t kPartitionsMax = 2000, kGroupsMax = 500, kOffsetsMax = 5000;
+    constexpr std::size_t kMaxPartitions = 2000, kMaxGroups = 500, kMaxOffsets = 5000;
     const auto image = node_.metadata().get();
     const groups::GroupCounts own = node_.groups().counts();
     const std::size_t brokers = image->brokers().size();
-    return image->partition_count() <= kPartitionsMax && own.groups * brokers <= kGroupsMax &&
-           own.offsets * brokers <= kOffsetsMax;
+    return image->partition_count() <= kMaxPartitions && own.groups * brokers <= kMaxGroups &&
+           own.offsets * brokers <= kMaxOffsets;
   }
   void metrics(std::move_only_function<void(std::string)> answer) const override {
     scrapes_.run([this, answer = std::move(answer)]() mutable { answer(metrics_.text()); });

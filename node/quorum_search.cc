@@ -21,7 +21,7 @@ const Logger search_logger("kafka.server.BrokerServer");
 
 // Some stacks start the other nodes only when the first one is ready.
 constexpr std::chrono::seconds kTimeForOthers(10);
-constexpr std::chrono::milliseconds kBetweenSurveys(20);
+constexpr std::chrono::milliseconds kProbeInterval(20);
 constexpr std::chrono::milliseconds kQuickAnswer(300);
 constexpr std::chrono::milliseconds kSlowAnswer(3'000);  // with a login, from far away
 
@@ -62,21 +62,21 @@ class ResolvedNodes {
 // silent for long, `enough` empty ones suffice. With `accepts_refusals`, a refusal counts as such an answer.
 std::optional<std::string> find_earlier_cluster(broker::SharedParts& shared, const Nodes& nodes,
                                                 std::size_t enough, bool accepts_refusals) {
-  std::chrono::milliseconds patience = kQuickAnswer;
+  std::chrono::milliseconds timeout = kQuickAnswer;
   auto deadline = std::chrono::steady_clock::now() + kTimeForOthers;
   std::string addresses;
   for (const auto& node : nodes) addresses += concat(addresses.empty() ? "" : ", ", node.address.to_string());
   search_logger.info("Asking the other controllers whether they have a cluster: ", addresses);
   ResolvedNodes resolved(nodes);
-  for (;; std::this_thread::sleep_for(kBetweenSurveys)) {
+  for (;; std::this_thread::sleep_for(kProbeInterval)) {
     broker::RemoteCluster others(shared.environment.scheduler, shared.metadata, resolved.poll(),
                                  shared.identity.node_id, shared.environment.controller_security);
-    const broker::RemoteCluster::Survey survey = others.survey(patience);
-    const std::size_t answers = survey.empty_nodes + (accepts_refusals ? survey.refusing_nodes : 0);
-    if (survey.cluster_id || answers == nodes.size()) return survey.cluster_id;
+    const broker::RemoteCluster::Probe probe = others.probe(timeout);
+    const std::size_t answers = probe.empty_nodes + (accepts_refusals ? probe.refusing_nodes : 0);
+    if (probe.cluster_id || answers == nodes.size()) return probe.cluster_id;
     const auto left = deadline - std::chrono::steady_clock::now();
     // A distant controller must get the time to answer before this node founds a second cluster.
-    if (left < 2 * kSlowAnswer) patience = kSlowAnswer;
+    if (left < 2 * kSlowAnswer) timeout = kSlowAnswer;
     if (left.count() > 0) continue;
     if (answers >= enough) break;
     search_logger.warn("Waiting for the other controllers, because they may have a cluster already. Of ",
@@ -103,7 +103,7 @@ bool is_joining(const broker::SharedParts& shared) {
 // Of several new controllers with the same bootstrap servers, the first one founds the quorum, and the others
 // join it. If it comes back with an empty disk, the others have the quorum, and it joins, too.
 Result<void, std::string> find_founder(broker::SharedParts& shared, const Nodes& quorum, QuorumPlace& place,
-                                       FunctionRef<void()> answer_surveys) {
+                                       FunctionRef<void()> answer_probes) {
   bool is_first = false;
   Nodes other_nodes;
   for (const auto& node : quorum) {
@@ -126,11 +126,11 @@ Result<void, std::string> find_founder(broker::SharedParts& shared, const Nodes&
   const auto formatted = controller::is_formatted(shared.environment.files, shared.logs.metadata_directory());
   if (!formatted) return unexpected(formatted.error().message);
   if (*formatted || place.joins) return {};
-  answer_surveys();
+  answer_probes();
   broker::RemoteCluster others(shared.environment.scheduler, shared.metadata, other_nodes,
                                shared.identity.node_id, shared.environment.controller_security);
   std::optional<std::string> id =
-      is_first ? find_earlier_cluster(shared, other_nodes, 0, false) : others.survey(kQuickAnswer).cluster_id;
+      is_first ? find_earlier_cluster(shared, other_nodes, 0, false) : others.probe(kQuickAnswer).cluster_id;
   if (!id && is_first) return {};
   if (!id) {
     auto found = others.find_cluster_id(broker::membership_settings(*shared.configs.layers()).join_timeout);
@@ -161,7 +161,7 @@ bool has_no_identity(const broker::SharedParts& shared) {
 // may refuse that question, so the voters of a new cluster derive an id. A broker with a chosen id keeps it,
 // and asks only to give a voter with data the time to start.
 void name_new_cluster(broker::SharedParts& shared, const QuorumPlace& place,
-                      FunctionRef<void()> answer_surveys) {
+                      FunctionRef<void()> answer_probes) {
   const auto layers = shared.configs.layers();
   std::string id = layers->text("barnabas.new.cluster.id");
   const bool is_chosen = !shared.identity.cluster_id.empty();
@@ -172,7 +172,7 @@ void name_new_cluster(broker::SharedParts& shared, const QuorumPlace& place,
         shared.listeners.controller_protocol.contains("SASL"))
       id.clear();
     std::erase_if(*others, [&](const auto& one) { return one.id == shared.identity.node_id; });
-    answer_surveys();
+    answer_probes();
     // Fewer voters than a majority cannot elect a leader, so a broker would wait anyway. A mere controller
     // starts without one, and a script may start the next one only then. A chosen id must also work with
     // controllers that are too old to answer.
@@ -195,8 +195,7 @@ Result<void, std::string> join_as_fixed_voter(const broker::SharedParts& shared,
 
 // A broker joins the cluster of the quorum that it is configured with, unless its own controller is all of
 // it.
-Result<FoundQuorum, std::string> find_quorum(broker::SharedParts& shared,
-                                             FunctionRef<void()> answer_surveys) {
+Result<FoundQuorum, std::string> find_quorum(broker::SharedParts& shared, FunctionRef<void()> answer_probes) {
   const auto layers = shared.configs.layers();
   auto voters = broker::static_voters(*layers);
   if (!voters) return unexpected(std::move(voters.error()));
@@ -208,16 +207,16 @@ Result<FoundQuorum, std::string> find_quorum(broker::SharedParts& shared,
   const bool names_others = !is_dynamic || !layers->list("controller.quorum.bootstrap.servers").empty();
   place.may_have_peers =
       place.static_voters.size() > 1 || (is_dynamic && layers->flag("barnabas.controllers.may.join"));
-  if (place.controls && (!is_dynamic || !names_others)) name_new_cluster(shared, place, answer_surveys);
+  if (place.controls && (!is_dynamic || !names_others)) name_new_cluster(shared, place, answer_probes);
   if (place.controls && place.static_voters.size() > 1)
     if (auto known = join_as_fixed_voter(shared, place); !known) return unexpected(std::move(known.error()));
   if (place.controls && !names_others && !place.may_have_peers) return found;
   auto quorum = names_others ? broker::quorum_nodes(*layers, place.static_voters) : own_quorum_node(shared);
   if (!quorum) return unexpected(std::move(quorum.error()));
   if (place.controls && is_dynamic)
-    if (auto known = find_founder(shared, *quorum, place, answer_surveys); !known)
+    if (auto known = find_founder(shared, *quorum, place, answer_probes); !known)
       return unexpected(std::move(known.error()));
-  if (place.controls && is_dynamic && !place.joins) name_new_cluster(shared, place, answer_surveys);
+  if (place.controls && is_dynamic && !place.joins) name_new_cluster(shared, place, answer_probes);
   if (place.controls && (!place.may_have_peers || !shared.is_broker())) return found;
   if (place.controls && is_dynamic)
     if (const auto own = own_quorum_node(shared)) quorum->push_back(own->front());  // it knows the others

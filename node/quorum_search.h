@@ -30,7 +30,7 @@ struct FoundQuorum {
 };
 
 // Blocks until the other nodes have answered, if that is needed, and then sets the cluster id in `shared`.
-// Calls `answer_surveys` before a new controller waits for others, which may wait for it, too.
-Result<FoundQuorum, std::string> find_quorum(broker::SharedParts& shared, FunctionRef<void()> answer_surveys);
+// Calls `answer_probes` before a new controller waits for others, which may wait for it, too.
+Result<FoundQuorum, std::string> find_quorum(broker::SharedParts& shared, FunctionRef<void()> answer_probes);
 
 }  // namespace barnabas::node

@@ -18,7 +18,7 @@
 #include "node/listener_security.h"
 #include "node/network_settings.h"
 #include "node/object_stores/open_store.h"
-#include "node/zookeeper/stack_security.h"
+#include "node/zookeeper/security.h"
 
 namespace barnabas::node {
 namespace {
@@ -27,7 +27,7 @@ const Logger server_logger("apps.Server");
 
 constexpr std::chrono::milliseconds kGraceForRequests{2000};
 // Clients that find a port open during the start wait this long at most.
-constexpr std::chrono::milliseconds kLongestHold{3000};
+constexpr std::chrono::milliseconds kMaxHold{3000};
 
 [[noreturn]] void halt(const std::string& reason) {
   server_logger.fatal(reason);
@@ -120,16 +120,16 @@ Result<void, std::string> Server::join() {
                               emptied_ != nullptr ? emptied_->look_up() : nullptr, std::move(*store)},
       configs_, std::move(identity), endpoints_,
       NodeHooks{std::bind_front(&Server::serve_controllers, this),
-                std::bind_front(&Server::serve_survey, this), found_other_cluster_, arbiter_});
+                std::bind_front(&Server::serve_probe, this), found_other_cluster_, arbiter_});
   connections_.report_to(std::bind_front(&Node::note, node_.get()));
-  if (stack_security_ != nullptr) stack_security_->attach(*node_);
+  if (zookeeper_security_ != nullptr) zookeeper_security_->attach(*node_);
   resources_.limits->set_address_rates(node_->parts().client_quotas.address_rates());
   http_ = std::make_unique<HttpServices>(
       HttpServices::Parts{*node_, configs_, endpoints_, connections_, *threads_, kept_endpoint_});
   if (auto opened = http_->open_admin(); !opened) return opened;
   if (auto started = node_->start(); !started) return started;
-  if (stack_security_ != nullptr)
-    if (auto known = stack_security_->settle(); !known) return known;
+  if (zookeeper_security_ != nullptr)
+    if (auto known = zookeeper_security_->settle(); !known) return known;
   return apply_stored_logins();
 }
 
@@ -150,14 +150,14 @@ Result<void, std::string> Server::open(const Prepare& prepare) {
 
 // The listeners of controllers follow those of the broker.
 void Server::serve_controllers(const dispatch::Dispatcher& dispatcher) {
-  if (stack_security_ != nullptr) stack_security_->guard_controller();
+  if (zookeeper_security_ != nullptr) zookeeper_security_->guard_controller();
   controller_frames_.serve(dispatcher);
   controller_dispatcher_ = &dispatcher;
   accept(endpoints_.broker.size(), listeners_.size());
   if (!shared_listener_) return;
   if (!accepting_.contains(*shared_listener_)) broker_frames_.divert(std::bind_front(&Server::divert, this));
   accept(*shared_listener_, *shared_listener_ + 1);
-  threads_->after(kLongestHold, [this] { broker_frames_.stop_holding(); });
+  threads_->after(kMaxHold, [this] { broker_frames_.stop_holding(); });
 }
 
 void Server::serve_brokers() {
@@ -181,18 +181,18 @@ const dispatch::Dispatcher* Server::divert(dispatch::ClientConnection& client,
   return client.listener == name ? controller_dispatcher_.load() : nullptr;
 }
 
-void Server::serve_survey(const dispatch::Dispatcher& dispatcher) {
+void Server::serve_probe(const dispatch::Dispatcher& dispatcher) {
   controller_frames_.divert([this, &dispatcher](dispatch::ClientConnection&, std::string_view id) {
     return controller_dispatcher_ == nullptr && broker::purpose_in(id) == "start" ? &dispatcher : nullptr;
   });
   accept(endpoints_.broker.size(), listeners_.size());
-  // With ZooKeeper, the founder is known without a survey.
-  if (!shared_listener_ || stack_security_ != nullptr || accepting_.contains(*shared_listener_)) return;
+  // With ZooKeeper, the founder is known without a probe.
+  if (!shared_listener_ || zookeeper_security_ != nullptr || accepting_.contains(*shared_listener_)) return;
   broker_frames_.divert([this, &dispatcher](dispatch::ClientConnection& client, std::string_view id) {
     const dispatch::Dispatcher* chosen = divert(client, id);
-    const bool is_survey =
+    const bool is_probe =
         broker::purpose_in(id) == "start" && client.listener == endpoints_.controller.front().name;
-    return chosen == nullptr && is_survey ? &dispatcher : chosen;
+    return chosen == nullptr && is_probe ? &dispatcher : chosen;
   });
   accept(*shared_listener_, *shared_listener_ + 1);
 }
@@ -257,7 +257,7 @@ Result<void, std::string> Server::apply_stored_logins() {
 std::optional<security::ScramKeys> Server::scram_keys(security::ScramHash hash,
                                                       const std::string& user) const {
   const controller::ScramKey key(user, hash == security::ScramHash::kSha256 ? 1 : 2);
-  auto known = stack_security_ != nullptr ? stack_security_->find_user(key) : std::nullopt;
+  auto known = zookeeper_security_ != nullptr ? zookeeper_security_->find_user(key) : std::nullopt;
   if (!known) known = node_->scram_credential(key);
   if (!known) return std::nullopt;
   return security::ScramKeys{std::move(known->salt), std::move(known->stored_key),

@@ -32,7 +32,7 @@ class Faults;
 namespace barnabas::node {
 
 class EmptiedLogs;
-class StackSecurity;
+class ZooKeeperSecurity;
 
 // Created, started and stopped by one thread.
 class Server {
@@ -49,7 +49,7 @@ class Server {
     found_other_cluster_ = std::move(found);
   }
   // Call before start(). It outlives the server, and must be stopped before the server ends.
-  void use_security(StackSecurity& security) { stack_security_ = &security; }
+  void use_security(ZooKeeperSecurity& security) { zookeeper_security_ = &security; }
   // Call before start(). Both outlive the server, which then stops without a grace period.
   void use_test_controls(KeptEndpoint& endpoint, dispatch::Faults& faults, const EmptiedLogs& emptied);
   bool has_test_controls() const { return kept_endpoint_ != nullptr; }
@@ -89,7 +89,7 @@ class Server {
   Result<void, std::string> open_listeners();
   void serve_controllers(const dispatch::Dispatcher& dispatcher);
   const dispatch::Dispatcher* divert(dispatch::ClientConnection& client, std::string_view client_id) const;
-  void serve_survey(const dispatch::Dispatcher& dispatcher);
+  void serve_probe(const dispatch::Dispatcher& dispatcher);
   // Has the listeners from `first` to before `end` accept connections, unless they do.
   void accept(std::size_t first, std::size_t end);
   Result<void, std::string> open_listener(broker::ListenerEndpoint& endpoint,
@@ -124,7 +124,7 @@ class Server {
   // The inter-broker listener, if the controller is advertised at its address.
   std::optional<std::size_t> shared_listener_;
   controller::Arbiter* arbiter_ = nullptr;
-  StackSecurity* stack_security_ = nullptr;
+  ZooKeeperSecurity* zookeeper_security_ = nullptr;
   std::function<void(const std::string&)> found_other_cluster_;
   KeptEndpoint* kept_endpoint_ = nullptr;
   dispatch::Faults* faults_ = nullptr;

@@ -27,16 +27,16 @@ bool has_controller_listener(const broker::ConfigTexts& texts) {
 
 // Adds the settings that define a node. Kafka rejects a file without them, but the files of developers often
 // contain only the ports.
-void complete(broker::ConfigTexts& texts, bool has_stack = false) {
+void complete(broker::ConfigTexts& texts, bool has_zookeeper = false) {
   texts.try_emplace("process.roles", "broker,controller");
   // Keeps broker.id and node.id equal, as Kafka does.
   if (!texts.contains("broker.id")) texts["broker.id"] = texts.try_emplace("node.id", "1").first->second;
   texts.try_emplace("node.id", texts["broker.id"]);
   const bool is_only_broker = trim(texts["process.roles"]) == "broker";
   texts.try_emplace("listeners",
-                    is_only_broker ? "PLAINTEXT://:9092"
-                    : has_stack    ? "PLAINTEXT://:9092,CONTROLLER://:9093"  // for the other brokers, too
-                                   : "PLAINTEXT://:9092,CONTROLLER://127.0.0.1:9093");
+                    is_only_broker  ? "PLAINTEXT://:9092"
+                    : has_zookeeper ? "PLAINTEXT://:9092,CONTROLLER://:9093"  // for the other brokers, too
+                                    : "PLAINTEXT://:9092,CONTROLLER://127.0.0.1:9093");
   // A quorum of one voter needs no controller listener.
   if (has_controller_listener(texts)) texts.try_emplace("controller.listener.names", kControllerListener);
 }
@@ -52,13 +52,13 @@ void complete_without_file(broker::ConfigTexts& texts) {
 
 // Settings that were written for Kafka 2 or 3. Those with ZooKeeper cannot be meant for a later version.
 void adapt_older_settings(ServerConfig& config) {
-  constexpr std::int64_t kLeastBefore = 14, kLeastNow = 1 << 20;  // KIP-1030
+  constexpr std::int64_t kMinBefore = 14, kMinNow = 1 << 20;  // KIP-1030
   broker::ConfigTexts& texts = config.texts;
   if (const auto size = texts.find("log.segment.bytes"); size != texts.end())
     if (const auto bytes = parse_number<std::int64_t>(trim(size->second));
-        bytes >= kLeastBefore && bytes < kLeastNow) {
-      size->second = concat(kLeastNow);
-      config.warnings.push_back(concat("log.segment.bytes is raised to ", kLeastNow, ", the minimum"));
+        bytes >= kMinBefore && bytes < kMinNow) {
+      size->second = concat(kMinNow);
+      config.warnings.push_back(concat("log.segment.bytes is raised to ", kMinNow, ", the minimum"));
     }
   if (!config.stack) return;
   if (const auto key = texts.extract("delegation.token.master.key")) {
@@ -197,7 +197,7 @@ Result<ServerConfig, std::string> read_server_config(const ConfigSources& source
   if (auto kept = keep_earlier_directories(earlier, config.texts, config.warnings); !kept) {
     return unexpected(kept.error());
   }
-  auto stack = take_stack_settings(config.texts);
+  auto stack = take_zookeeper_settings(config.texts);
   if (!stack) return unexpected(std::move(stack.error()));
   config.stack = std::move(*stack);
   complete(config.texts, config.stack.has_value());

@@ -9,7 +9,7 @@
 #include "broker/configs/config_layers.h"
 #include "common/result.h"
 #include "common/settings/options.h"
-#include "node/zookeeper/stack_settings.h"
+#include "node/zookeeper/settings.h"
 
 namespace barnabas::node {
 
@@ -19,10 +19,10 @@ struct ConfigSources {
 };
 
 struct ServerConfig {
-  broker::ConfigTexts texts;                // every key that is set, also unknown ones
-  std::vector<std::string> warnings;        // sentences for the log
-  std::string directories;                  // a sentence with the absolute path of each log directory
-  std::optional<StackSettings> stack = {};  // if other brokers are found through ZooKeeper
+  broker::ConfigTexts texts;                    // every key that is set, also unknown ones
+  std::vector<std::string> warnings;            // sentences for the log
+  std::string directories;                      // a sentence with the absolute path of each log directory
+  std::optional<ZooKeeperSettings> stack = {};  // if other brokers are found through ZooKeeper
 };
 
 // The configuration of a broker without a properties file: one node that is broker and controller, data in

@@ -10,8 +10,8 @@ namespace barnabas::proxy {
 namespace {
 
 constexpr std::string_view kId = "{id}";
-constexpr std::size_t kNameMax = 253;  // of DNS
-constexpr std::size_t kLabelMax = 63;
+constexpr std::size_t kMaxName = 253;  // of DNS
+constexpr std::size_t kMaxLabel = 63;
 
 bool is_letter(char letter) {
   return (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z');
@@ -20,7 +20,7 @@ bool is_letter(char letter) {
 }  // namespace
 
 bool is_host_name(std::string_view name) {
-  if (name.empty() || name.size() > kNameMax) return false;
+  if (name.empty() || name.size() > kMaxName) return false;
   std::size_t begin = 0;
   for (std::size_t end = 0; end != name.size(); begin = end + 1) {
     end = std::min(name.find('.', begin), name.size());
@@ -28,7 +28,7 @@ bool is_host_name(std::string_view name) {
     const auto is_allowed = [](char letter) {
       return is_letter(letter) || (letter >= '0' && letter <= '9') || letter == '-' || letter == '_';
     };
-    if (label.empty() || label.size() > kLabelMax || label.starts_with('-') || label.ends_with('-') ||
+    if (label.empty() || label.size() > kMaxLabel || label.starts_with('-') || label.ends_with('-') ||
         !std::ranges::all_of(label, is_allowed))
       return false;
   }

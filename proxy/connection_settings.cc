@@ -121,7 +121,7 @@ std::optional<std::string> without_escapes(std::string_view text) {
 
 // "socks5://USER:PASSWORD@HOST:PORT". The errors do not quote it, because of the password.
 std::string set_upstream_proxy(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
-  constexpr std::size_t kMostLoginBytes = 255;
+  constexpr std::size_t kMaxLoginBytes = 255;
   network::Tunnel& tunnel = cluster->dialing.tunnel;
   tunnel = {};
   if (text.empty()) return {};
@@ -136,8 +136,8 @@ std::string set_upstream_proxy(ProxySettings&, ClusterSettings* cluster, std::st
     const auto user = without_escapes(text.substr(0, colon));
     const auto password = without_escapes(colon == at ? "" : text.substr(colon + 1, at - colon - 1));
     if (!user || !password) return "write % in the user and the password as %25";
-    if (user->empty() || user->size() > kMostLoginBytes || password->size() > kMostLoginBytes)
-      return concat("the user needs 1 to ", kMostLoginBytes, " bytes, and the password may have as many");
+    if (user->empty() || user->size() > kMaxLoginBytes || password->size() > kMaxLoginBytes)
+      return concat("the user needs 1 to ", kMaxLoginBytes, " bytes, and the password may have as many");
     tunnel.user = *user;
     tunnel.password = *password;
     text.remove_prefix(at + 1);
@@ -160,7 +160,7 @@ std::optional<Address> host_or_address(std::string_view text) {
 }
 
 std::string set_upstream_addresses(ProxySettings&, ClusterSettings* cluster, std::string_view text) {
-  constexpr std::size_t kMostItems = 1000;
+  constexpr std::size_t kMaxItems = 1000;
   std::vector<network::Redirect>& redirects = cluster->dialing.redirects;
   redirects.clear();
   for (const std::string& part : split(text, ',')) {
@@ -169,7 +169,7 @@ std::string set_upstream_addresses(ProxySettings&, ClusterSettings* cluster, std
     const auto to = host_or_address(trim(std::string_view(part).substr(equals + 1)));
     if (equals == std::string::npos || !from || !to)
       return concat("'", part, "' is neither HOST:PORT=HOST:PORT nor HOST=HOST");
-    if (redirects.size() == kMostItems) return concat("there may be up to ", kMostItems, " items");
+    if (redirects.size() == kMaxItems) return concat("there may be up to ", kMaxItems, " items");
     redirects.push_back({from->host, from->port, to->host, to->port});
   }
   return {};

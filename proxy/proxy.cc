@@ -70,7 +70,7 @@ void Proxy::adopt_endpoint_rules(const ProxySettings& settings) {
 }
 
 Result<Proxy::ClusterPtr, std::string> Proxy::open(const ClusterSettings& settings) {
-  auto running = on_course(settings);
+  auto running = with_switch_state(settings);
   if (!running) return unexpected(std::move(running.error()));
   std::shared_ptr<NamedPort> named_port;
   if (!settings.server_name.empty()) {
@@ -128,7 +128,7 @@ Result<void, std::string> Proxy::start() {
     const MutexLock lock(mutex_);
     clusters_ = clusters;
     for (const ClusterPtr& one : clusters)
-      courses_[one->settings().name].servers = one->settings().bootstrap_servers;
+      switch_states_[one->settings().name].servers = one->settings().bootstrap_servers;
   }
   adopt_endpoint_rules(settings_);
   keeps_state_ = !state_file_.empty();
@@ -141,7 +141,7 @@ std::vector<std::string> Proxy::reload(const ProxySettings& settings) {
   if (stopped_) return {"the proxy is stopping"};
   // A rotation in Vault changes no file.
   for (const ClusterPtr& cluster : clusters()) cluster->filters()->check_key_versions();
-  if (const std::string error = drop_unclaimed_courses(settings); !error.empty())
+  if (const std::string error = drop_unclaimed_switch_states(settings); !error.empty())
     return {concat("nothing has changed: ", error)};
   std::vector<std::string> report;
   for (std::size_t i = settings_.clusters.size(); i-- > 0;) {
@@ -193,9 +193,9 @@ std::vector<std::string> Proxy::reload(const ProxySettings& settings) {
 
 // Forgets a hold or switch only if the operator has deleted it from the state file. Returns an error or an
 // empty string.
-std::string Proxy::drop_unclaimed_courses(const ProxySettings& settings) {
+std::string Proxy::drop_unclaimed_switch_states(const ProxySettings& settings) {
   const MutexLock saving(saving_);
-  const auto known = current_state().courses;
+  const auto known = current_state().switch_states;
   const auto is_unclaimed = [&settings](const auto& one) {
     return one.second.is_lasting() && !has_cluster(settings, one.first);
   };
@@ -203,16 +203,17 @@ std::string Proxy::drop_unclaimed_courses(const ProxySettings& settings) {
   if (unclaimed == known.end()) return {};
   const auto written = read_state(state_file_);
   if (!written) return written.error();
-  if (const auto kept = std::ranges::find_if(written->courses, is_unclaimed); kept != written->courses.end())
+  if (const auto kept = std::ranges::find_if(written->switch_states, is_unclaimed);
+      kept != written->switch_states.end())
     return unclaimed_error(kept->first, state_file_);
   const auto is_renamed = [&known](const auto& one) {
     return !known.contains(one.first) || known.at(one.first).servers != one.second.servers ||
            !known.at(one.first).is_lasting();
   };
-  if (!path_exists(state_file_) || std::ranges::any_of(written->courses, is_renamed))
+  if (!path_exists(state_file_) || std::ranges::any_of(written->switch_states, is_renamed))
     return unclaimed_error(unclaimed->first, state_file_);
   const MutexLock lock(mutex_);
-  std::erase_if(courses_, is_unclaimed);
+  std::erase_if(switch_states_, is_unclaimed);
   return {};
 }
 
@@ -270,7 +271,7 @@ std::string Proxy::replace(std::size_t index, const ClusterSettings& settings) {
     const MutexLock lock(mutex_);
     if (!before) clusters_.emplace_back();
     retired = std::exchange(clusters_[index], *cluster);
-    courses_[settings.name].servers = (*cluster)->settings().bootstrap_servers;
+    switch_states_[settings.name].servers = (*cluster)->settings().bootstrap_servers;
     endpoint_rules_.restricts_strangers |= (*cluster)->restricts_strangers();
   }
   (*cluster)->start();
@@ -285,7 +286,8 @@ void Proxy::retire(std::size_t index) {
   {
     const MutexLock lock(mutex_);
     cluster = clusters_[index];
-    if (!cluster->settings().course.gate) uncounted = courses_[cluster->settings().name].gate->count();
+    if (!cluster->settings().switch_state.gate)
+      uncounted = switch_states_[cluster->settings().name].gate->count();
   }
   cluster->drain();
   threads_.run_blocking(work::kMaintenance,
@@ -308,15 +310,15 @@ void Proxy::stop(std::chrono::milliseconds grace) {
   clusters_.clear();
 }
 
-// Adopts the courses of the state file, and returns its brokers.
+// Adopts the switch states of the state file, and returns its brokers.
 Result<BrokersByCluster, std::string> Proxy::load_state() {
   auto state = state_file_.empty() ? ProxyState() : read_state(state_file_);
   if (!state) return unexpected(std::move(state.error()));
-  for (const auto& [name, course] : state->courses)
-    if (course.is_lasting() && !has_cluster(settings_, name))
+  for (const auto& [name, switch_state] : state->switch_states)
+    if (switch_state.is_lasting() && !has_cluster(settings_, name))
       return unexpected(unclaimed_error(name, state_file_));
   const MutexLock lock(mutex_);
-  courses_ = std::move(state->courses);
+  switch_states_ = std::move(state->switch_states);
   return std::move(state->brokers);
 }
 
@@ -325,7 +327,7 @@ ProxyState Proxy::current_state() const {
   for (const ClusterPtr& cluster : clusters())
     state.brokers[cluster->settings().name] = cluster->brokers().remember();
   const MutexLock lock(mutex_);
-  state.courses = courses_;
+  state.switch_states = switch_states_;
   return state;
 }
 

@@ -15,7 +15,7 @@
 #include "network/listener.h"
 #include "proxy/settings.h"
 #include "proxy/state_file.h"
-#include "proxy/switch/survey.h"
+#include "proxy/switch/cutover_check.h"
 #include "proxy/virtual_cluster.h"
 
 namespace barnabas::proxy {
@@ -51,14 +51,14 @@ class Proxy {
   // Lets outstanding requests finish for up to `grace`.
   void stop(std::chrono::milliseconds grace);
 
-  // These three block, and need a cluster whose course has a gate. Holds and switches must not overlap.
+  // These three block, and need a cluster whose switch state has a gate. Holds and switches must not overlap.
   // Waits up to 2 s for the writes in flight.
   Result<void, std::string> hold_writes(const ClusterPtr& cluster, bool on);
-  Survey survey(const VirtualCluster& cluster, const SwitchTarget& target,
-                CommitCopy copy = CommitCopy::kNever);
+  CutoverCheck cutover_check(const VirtualCluster& cluster, const SwitchTarget& target,
+                             CommitCopy copy = CommitCopy::kNever);
   // Replaces the cluster. A forced switch holds the writes itself, and leaves them held if it fails.
-  Result<Survey, std::string> switch_cluster(const ClusterPtr& cluster, const SwitchTarget& target,
-                                             bool is_forced);
+  Result<CutoverCheck, std::string> switch_cluster(const ClusterPtr& cluster, const SwitchTarget& target,
+                                                   bool is_forced);
 
   // In the order of the settings. A cluster that is being replaced is stopped, and keeps its place.
   std::vector<std::shared_ptr<VirtualCluster>> clusters() const;
@@ -73,10 +73,10 @@ class Proxy {
   bool replace_rules(std::size_t index, const ClusterSettings& settings) REQUIRES(changing_);
   void retire(std::size_t index) REQUIRES(changing_);
   void order_like(const ProxySettings& settings) REQUIRES(changing_);
-  std::string drop_unclaimed_courses(const ProxySettings& settings) REQUIRES(changing_);
+  std::string drop_unclaimed_switch_states(const ProxySettings& settings) REQUIRES(changing_);
   void adopt_endpoint_rules(const ProxySettings& settings) REQUIRES(changing_);
-  Result<ClusterSettings, std::string> on_course(const ClusterSettings& settings);
-  std::string record_course(const std::string& cluster, const Course& course, bool is_held)
+  Result<ClusterSettings, std::string> with_switch_state(const ClusterSettings& settings);
+  std::string record_switch_state(const std::string& cluster, const SwitchState& switch_state, bool is_held)
       REQUIRES(changing_);
   Result<std::size_t, std::string> index_of(const ClusterPtr& cluster) const REQUIRES(changing_);
   Result<BrokersByCluster, std::string> load_state() REQUIRES(changing_);
@@ -96,7 +96,7 @@ class Proxy {
   network::ListenerOptions options_;
   mutable Mutex mutex_;
   std::vector<ClusterPtr> clusters_ GUARDED_BY(mutex_);
-  std::map<std::string, Course> courses_ GUARDED_BY(mutex_);                           // by cluster
+  std::map<std::string, SwitchState> switch_states_ GUARDED_BY(mutex_);                // by cluster
   std::map<std::string, std::shared_ptr<Comparison>> comparisons_ GUARDED_BY(mutex_);  // by cluster
   EndpointRules endpoint_rules_ GUARDED_BY(mutex_);
   std::atomic<bool> saves_ = false;        // a save is queued

@@ -13,7 +13,7 @@
 #include "proxy/login/identity_rule.h"
 #include "proxy/relay/proxy_header.h"
 #include "proxy/rewrite/versions.h"
-#include "proxy/switch/course.h"
+#include "proxy/switch/switch_state.h"
 #include "proxy/switch/targets.h"
 
 namespace barnabas::proxy {
@@ -57,7 +57,8 @@ struct ClusterSettings {
   std::string server_name = {};  // in lower case; with it, other clusters may have the same `listen`
   std::vector<SwitchTarget> targets = {};           // those of a running cluster include the origin
   std::vector<std::string> unmirrored_topics = {};  // patterns; a switch ignores these topics
-  Course course = {};  // only of a running cluster, whose upstream above is that of its current target
+  SwitchState switch_state =
+      {};  // only of a running cluster, whose upstream above is that of its current target
   bool operator==(const ClusterSettings&) const = default;
 };
 

@@ -18,8 +18,8 @@ namespace {
 
 constexpr std::string_view kClusters = "clusters";
 constexpr std::string_view kMerge = "<<";
-constexpr std::size_t kMostClusters = 1000;
-constexpr int kMostMerges = 32;  // into one mapping; also ends a mapping that merges itself
+constexpr std::size_t kMaxClusters = 1000;
+constexpr int kMaxMerges = 32;  // into one mapping; also ends a mapping that merges itself
 
 // The other ways in which YAML writes true and false.
 std::string as_flag(const std::string& text) {
@@ -70,8 +70,8 @@ class Parser {
     const YAML::Node clusters = clusters_.empty() ? document[std::string(kClusters)] : clusters_.front();
     if (!clusters || !clusters.IsSequence() || clusters.size() == 0)
       return fail(clusters ? clusters : document, "'clusters' must be a list with at least one cluster");
-    if (clusters.size() > kMostClusters)
-      return fail(clusters, concat("there may be up to ", kMostClusters, " clusters"));
+    if (clusters.size() > kMaxClusters)
+      return fail(clusters, concat("there may be up to ", kMaxClusters, " clusters"));
     for (const YAML::Node& cluster : clusters) add_cluster(cluster);
   }
   void fail(const YAML::Mark& mark, std::string_view text) {
@@ -136,8 +136,8 @@ class Parser {
       }
     }
     for (const YAML::Node& other : merged) {
-      if (++merges == kMostMerges + 1) fail(node, concat("'<<' may merge up to ", kMostMerges, " mappings"));
-      if (merges > kMostMerges) return;
+      if (++merges == kMaxMerges + 1) fail(node, concat("'<<' may merge up to ", kMaxMerges, " mappings"));
+      if (merges > kMaxMerges) return;
       if (!other.IsMap()) return fail(node, "'<<' needs a mapping, such as *NAME, or a list of them");
       read_mapping(other, cluster, taken, merges);
     }

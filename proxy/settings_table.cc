@@ -32,12 +32,12 @@ std::string set_newer_requests(ProxySettings&, ClusterSettings* cluster, std::st
 template <class Rule>
 std::string set_rules(std::vector<Rule>& rules, std::string_view text,
                       Result<Rule, std::string> (*parse)(std::string_view)) {
-  constexpr std::size_t kRulesMax = 10'000;
+  constexpr std::size_t kMaxRules = 10'000;
   rules.clear();
   for (const std::string& part : split(text, ',')) {
     auto rule = parse(part);
     if (!rule) return std::move(rule.error());
-    if (rules.size() == kRulesMax) return concat("more than ", kRulesMax, " items");
+    if (rules.size() == kMaxRules) return concat("more than ", kMaxRules, " items");
     rules.push_back(std::move(*rule));
   }
   return {};

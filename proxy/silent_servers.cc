@@ -10,7 +10,7 @@ namespace {
 const Logger servers_logger("proxy.SilentServers");
 
 constexpr std::chrono::milliseconds kRound(500);
-constexpr int kMostUnaskedRounds = 120;
+constexpr int kMaxUnaskedRounds = 120;
 
 }  // namespace
 
@@ -23,7 +23,7 @@ void SilentServers::add(const Address& server, std::shared_ptr<const security::C
   client::ConnectionOptions to{.host = server.host,
                                .port = server.port,
                                .client_id = "barnabas-proxy",
-                               .connect_timeout = kPatience,
+                               .connect_timeout = kSilenceTimeout,
                                .security = std::move(security)};
   thread_.loop->post([self = shared_from_this(), to = std::move(to)] { self->probe(to, nullptr); });
 }
@@ -45,7 +45,7 @@ void SilentServers::probe(const client::ConnectionOptions& to,
   bool ends = false;
   {
     const MutexLock lock(mutex_);
-    ends = answers || ++unasked_rounds_[server] > kMostUnaskedRounds;
+    ends = answers || ++unasked_rounds_[server] > kMaxUnaskedRounds;
     if (ends) unasked_rounds_.erase(server);
   }
   if (ends && connection) connection->close();

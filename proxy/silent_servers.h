@@ -18,7 +18,7 @@ namespace barnabas::proxy {
 class SilentServers : public std::enable_shared_from_this<SilentServers> {
  public:
   // The time that a server has to accept a connection, and then to answer, while there is another one.
-  static constexpr std::chrono::milliseconds kPatience{3'000};
+  static constexpr std::chrono::milliseconds kSilenceTimeout{3'000};
 
   // `cluster` is for the log. `threads` outlives the object.
   SilentServers(std::string cluster, network::IoThreads& threads)

@@ -20,7 +20,7 @@ namespace {
 
 using Json = json::Value;
 
-constexpr std::size_t kStateBytesMax = 64 << 20;
+constexpr std::size_t kMaxStateBytes = 64 << 20;
 
 Address address_in(const Json& json) {
   return {json.at("host").get<std::string>(), json.at("port").get<std::uint16_t>()};
@@ -33,14 +33,14 @@ KnownBroker parse_broker(const Json& json) {
 }
 
 // Nullopt if a value is impossible.
-std::optional<Course> parse_course(const Json& json) {
-  Course course{std::make_shared<WriteGate>()};
-  course.gate->set_closed(json.at("held").get<bool>());
-  for (const Json& server : json.at("servers")) course.servers.push_back(address_in(server));
+std::optional<SwitchState> parse_switch_state(const Json& json) {
+  SwitchState switch_state{std::make_shared<WriteGate>()};
+  switch_state.gate->set_closed(json.at("held").get<bool>());
+  for (const Json& server : json.at("servers")) switch_state.servers.push_back(address_in(server));
   const auto generation = json.at("generation").get<std::int64_t>();
-  if (course.servers.empty() || generation < 0 || generation > Translation::kGenerationsMax)
+  if (switch_state.servers.empty() || generation < 0 || generation > Translation::kMaxGenerations)
     return std::nullopt;
-  if (generation == 0) return course;
+  if (generation == 0) return switch_state;
   Translation translation{static_cast<std::int32_t>(generation)};
   for (const Json& topic : json.at("topics")) {
     const auto id = Uuid::parse(topic.at("id").get<std::string>());
@@ -58,17 +58,18 @@ std::optional<Course> parse_course(const Json& json) {
     translation.topics.push_back(std::move(moved));
   }
   std::ranges::sort(translation.topics, {}, &MovedTopic::name);
-  course.translation = std::make_shared<Translation>(std::move(translation));
-  return course;
+  switch_state.translation = std::make_shared<Translation>(std::move(translation));
+  return switch_state;
 }
 
-Json print_course(const Course& course) {
-  Json json{
-      {"held", course.gate->is_closed()}, {"generation", course.generation()}, {"topics", Json::array()}};
-  for (const Address& server : course.servers)
+Json print_switch_state(const SwitchState& switch_state) {
+  Json json{{"held", switch_state.gate->is_closed()},
+            {"generation", switch_state.generation()},
+            {"topics", Json::array()}};
+  for (const Address& server : switch_state.servers)
     json["servers"].push_back({{"host", server.host}, {"port", server.port}});
-  if (!course.translation) return json;
-  for (const MovedTopic& topic : course.translation->topics) {
+  if (!switch_state.translation) return json;
+  for (const MovedTopic& topic : switch_state.translation->topics) {
     Json partitions = Json::array();
     for (const PartitionShift& one : topic.partitions)
       partitions.push_back(
@@ -93,7 +94,7 @@ bool reaches_disk(const std::filesystem::path& path) {
 
 Result<ProxyState, std::string> read_state(const std::string& path) {
   if (!path_exists(path)) return ProxyState();
-  const auto text = read_file_bytes(path, FileKind::kRegular, kStateBytesMax);
+  const auto text = read_file_bytes(path, FileKind::kRegular, kMaxStateBytes);
   if (!text) return unexpected(text.error());
   const auto parsed = json::parse(*text, {.what = "It", .refuses_duplicates = false});
   if (!parsed) return unexpected(concat(path, " is not a state file of the proxy: ", parsed.error()));
@@ -109,9 +110,9 @@ Result<ProxyState, std::string> read_state(const std::string& path) {
     }
     const Json switches = document.value("switches", Json::object());
     for (const auto& [name, written] : switches.items()) {
-      auto course = parse_course(written);
-      if (!course) return unexpected(concat(path, " has an invalid switch of the cluster ", name));
-      state.courses[name] = std::move(*course);
+      auto switch_state = parse_switch_state(written);
+      if (!switch_state) return unexpected(concat(path, " has an invalid switch of the cluster ", name));
+      state.switch_states[name] = std::move(*switch_state);
     }
     return state;
   } catch (const Json::exception& error) {
@@ -133,10 +134,10 @@ std::string write_state(const std::string& path, const ProxyState& state) {
     }
   }
   Json document{{"clusters", std::move(clusters)}, {"bootstrap_servers", std::move(servers)}};
-  for (const auto& [name, course] : state.courses)
-    if (course.is_lasting()) document["switches"][name] = print_course(course);
+  for (const auto& [name, switch_state] : state.switch_states)
+    if (switch_state.is_lasting()) document["switches"][name] = print_switch_state(switch_state);
   const std::string text = json::print_indented(document, 2);
-  if (text.size() >= kStateBytesMax) return concat(path, " would have more than ", kStateBytesMax, " bytes");
+  if (text.size() >= kMaxStateBytes) return concat(path, " would have more than ", kMaxStateBytes, " bytes");
   const std::string draft = path + ".new";
   std::ofstream file(draft, std::ios::binary);
   file << text << '\n';

@@ -8,7 +8,7 @@
 
 #include "common/result.h"
 #include "proxy/broker_directory.h"
-#include "proxy/switch/course.h"
+#include "proxy/switch/switch_state.h"
 
 namespace barnabas::proxy {
 
@@ -17,7 +17,7 @@ using BrokersByCluster = std::map<std::string, RememberedBrokers, std::less<>>;
 
 struct ProxyState {
   BrokersByCluster brokers = {};
-  std::map<std::string, Course> courses = {};  // each has a gate; only lasting ones are written
+  std::map<std::string, SwitchState> switch_states = {};  // each has a gate; only lasting ones are written
 };
 
 // Reads a JSON file written by write_state(). A missing file is an empty state. The error names the file.

@@ -29,7 +29,7 @@ VirtualCluster::VirtualCluster(ClusterSettings settings, ClusterSecurity securit
             const MutexLock lock(mutex_);
             return started_ ? upstream_.get() : nullptr;
           },
-          nullptr, settings_.course)),
+          nullptr, settings_.switch_state)),
       brokers_(
           settings_, *resources.clock, [this](std::uint16_t port) { return open_broker(port); },
           std::move(changed)),
@@ -99,7 +99,7 @@ bool VirtualCluster::can_take(const FilterSettings& wanted) const {
 void VirtualCluster::take(FilterSettings wanted) {
   const Clock& clock = *resources_.clock;
   auto chain = std::make_shared<FilterChain>(settings_.name, std::move(wanted), faults_, traces_, clock,
-                                             OwnClient(), filters().get(), settings_.course);
+                                             OwnClient(), filters().get(), settings_.switch_state);
   resources_.threads->run_blocking(work::kMaintenance,
                                    [unused = filters_.replace(std::move(chain), clock.monotonic_ns())] {});
 }

@@ -36,7 +36,7 @@ class SnappyDecompressor final : public Decompressor {
 
  private:
   // Snappy's densest element expands 3 bytes to 64. A block that declares more is corrupt.
-  static constexpr std::size_t kMostExpansion = 22;
+  static constexpr std::size_t kMaxExpansion = 22;
   static constexpr std::size_t kLengthBytes = 4;
 
   // Concatenated streams repeat the header. Like Java, check the version only in repeated headers, and only
@@ -67,7 +67,7 @@ class SnappyDecompressor final : public Decompressor {
     std::size_t plain = 0;
     const char* from = reinterpret_cast<const char*>(block.data());
     if (snappy_uncompressed_length(from, block.size(), &plain) != SNAPPY_OK) return false;
-    if (plain > kMostExpansion * block.size()) return false;
+    if (plain > kMaxExpansion * block.size()) return false;
     block_.resize(plain);
     given_ = 0;
     // The library needs a non-null pointer even for an empty block.
@@ -91,10 +91,10 @@ class ZstdDecompressor final : public Decompressor {
     }
     context_.reset(ZSTD_createDCtx());
     ASSERT(context_ != nullptr);
-    ASSERT(!ZSTD_isError(ZSTD_DCtx_setParameter(context_.get(), ZSTD_d_windowLogMax, kMostWindowLog)));
+    ASSERT(!ZSTD_isError(ZSTD_DCtx_setParameter(context_.get(), ZSTD_d_windowLogMax, kMaxWindowLog)));
   }
   ~ZstdDecompressor() override {
-    if (ended_ && given_ <= kSpareGivenBytesMax && ZSTD_sizeof_DCtx(context_.get()) <= kSpareReservedBytesMax)
+    if (ended_ && given_ <= kMaxSpareGivenBytes && ZSTD_sizeof_DCtx(context_.get()) <= kMaxSpareReservedBytes)
       spare() = std::move(context_);
   }
   ZstdDecompressor(const ZstdDecompressor&) = delete;
@@ -116,11 +116,11 @@ class ZstdDecompressor final : public Decompressor {
  private:
   // The largest window that the library writes (at level 22) and that Java clients accept. The library
   // reserves the window that a frame declares, but touches only the pages it fills.
-  static constexpr int kMostWindowLog = 27;
+  static constexpr int kMaxWindowLog = 27;
   // A new context costs as much as decompressing a small batch, so each thread keeps one that has filled
   // little memory.
-  static constexpr std::size_t kSpareGivenBytesMax = 128 << 10;
-  static constexpr std::size_t kSpareReservedBytesMax = 16 << 20;
+  static constexpr std::size_t kMaxSpareGivenBytes = 128 << 10;
+  static constexpr std::size_t kMaxSpareReservedBytes = 16 << 20;
 
   using Context = std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)>;
   static Context& spare() {

@@ -149,8 +149,8 @@ BatchRecords::Loaded BatchRecords::load_record() {
 // fault.
 template <class Number>
 bool BatchRecords::skim_number(std::size_t& left, Number& value) {
-  constexpr std::size_t kMostBytes = 10;
-  if (!load(std::min(left, kMostBytes))) return false;
+  constexpr std::size_t kMaxBytes = 10;
+  if (!load(std::min(left, kMaxBytes))) return false;
   const std::uint8_t* at = rest_.data();
   const std::uint8_t* const end = at + std::min(left, rest_.size());
   if constexpr (sizeof(Number) == sizeof(std::int64_t)) {

@@ -11,7 +11,7 @@ namespace barnabas::records {
 namespace {
 
 // With many tiny records, a response that lists all of them would be much larger than the request.
-constexpr std::size_t kMostRefusedRecords = 1000;
+constexpr std::size_t kMaxRefusedRecords = 1000;
 
 std::string in_partition(std::string_view message, std::string_view topic, std::int32_t partition) {
   return concat(message, " in topic partition ", topic, "-", partition);
@@ -174,7 +174,7 @@ bool Validation::timestamp_is_good(std::int64_t timestamp_ms) const {
 void Validation::refuse_record(std::int32_t index, RecordError error, std::string message) {
   ++refused_count_;
   refused_timestamp_ = refused_timestamp_ || error == RecordError::kInvalidTimestamp;
-  if (refusal_.records.size() < kMostRefusedRecords)
+  if (refusal_.records.size() < kMaxRefusedRecords)
     refusal_.records.push_back({index, error, std::move(message)});
 }
 

@@ -17,7 +17,7 @@ Parsed parse_avro(std::string_view text, const std::vector<Referenced>& referenc
 Parsed parse_protobuf(std::string_view text, const std::vector<Referenced>& references, Origin origin);
 Parsed parse_json_schema(std::string_view text, const std::vector<Referenced>& references, Origin origin);
 
-inline constexpr json::Rules kRecordRules{.what = "The record", .depth_max = kMostDepth};
+inline constexpr json::Rules kRecordRules{.what = "The record", .depth_max = kMaxDepth};
 
 // A name from the input, for a message: in quotes, and cut after 200 bytes.
 std::string shown(std::string_view name);
@@ -27,19 +27,19 @@ std::size_t bytes_in(const json::Value& value);
 // Refuses a schema that needs too much memory. Call it before the memory is taken.
 Result<void, std::string> check_memory(std::size_t bytes);
 
-// Appends the problems that are new, up to kMostProblems.
+// Appends the problems that are new, up to kMaxProblems.
 void add_problems(Problems& to, const Problems& more);
 
 // Bounds the time and the stack of a recursive walk.
 class Budget {
  public:
-  explicit Budget(std::size_t steps = kMostSteps) : steps_left_(steps) {}
+  explicit Budget(std::size_t steps = kMaxSteps) : steps_left_(steps) {}
 
   // One level of the walk, until the end of the scope. False once the budget is spent.
   class Step {
    public:
     explicit Step(Budget& budget) : budget_(budget) {
-      budget_.is_spent_ |= ++budget_.depth_ > kMostDepth;
+      budget_.is_spent_ |= ++budget_.depth_ > kMaxDepth;
       budget_.spend(1);
     }
     ~Step() { --budget_.depth_; }

@@ -135,13 +135,13 @@ Result<std::int64_t, std::string> time_number(TimeUnit unit, std::string_view te
 }
 
 Result<std::string, std::string> decimal_text(std::string_view unscaled, std::int32_t scale) {
-  constexpr std::size_t kMostBytes = 512;  // more than kMostDecimalDigits need
+  constexpr std::size_t kMaxBytes = 512;  // more than kMaxDecimalDigits need
   const bool is_negative = !unscaled.empty() && (unscaled[0] & 0x80) != 0;
   std::string bytes(unscaled);
   if (is_negative) invert(bytes);
   bytes.erase(0, bytes.find_first_not_of('\0'));
-  if (bytes.size() > kMostBytes)
-    return unexpected(concat("a decimal has more than ", kMostDecimalDigits, " digits"));
+  if (bytes.size() > kMaxBytes)
+    return unexpected(concat("a decimal has more than ", kMaxDecimalDigits, " digits"));
   const BigNumber number(BN_bin2bn(reinterpret_cast<const unsigned char*>(bytes.data()),
                                    static_cast<int>(bytes.size()), nullptr),
                          BN_free);
@@ -149,7 +149,7 @@ Result<std::string, std::string> decimal_text(std::string_view unscaled, std::in
   char* const printed = BN_bn2dec(number.get());
   std::string digits = printed;
   OPENSSL_free(printed);
-  if (scale < 0 || scale > kMostDecimalDigits) {
+  if (scale < 0 || scale > kMaxDecimalDigits) {
     digits += concat(scale < 0 ? "E+" : "E", -std::int64_t{scale});
   } else if (const auto after_point = static_cast<std::size_t>(scale); after_point > 0) {
     if (digits.size() <= after_point) digits.insert(0, after_point + 1 - digits.size(), '0');
@@ -169,7 +169,7 @@ Result<Decimal, std::string> parse_decimal(std::string_view text, std::optional<
   const std::int64_t length = std::ssize(digits) + decimal.scale - written->scale;
   if (length <= 0 || digits.find_first_not_of('0', static_cast<std::size_t>(length)) != std::string::npos)
     return unexpected(concat(shown(text), " has more digits than the scale ", decimal.scale, " allows"));
-  if (const std::int32_t most = std::min(precision, kMostDecimalDigits); length > most)
+  if (const std::int32_t most = std::min(precision, kMaxDecimalDigits); length > most)
     return unexpected(
         concat(shown(text), " needs more than ", most, " digits with the scale ", decimal.scale));
   digits.resize(static_cast<std::size_t>(length), '0');

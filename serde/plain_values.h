@@ -24,7 +24,7 @@ std::optional<std::string> time_text(TimeUnit unit, std::int64_t number);
 // Rounds nothing.
 Result<std::int64_t, std::string> time_number(TimeUnit unit, std::string_view text);
 
-inline constexpr std::int32_t kMostDecimalDigits = 1000;
+inline constexpr std::int32_t kMaxDecimalDigits = 1000;
 inline constexpr std::string_view kConnectDecimal = "org.apache.kafka.connect.data.Decimal";
 inline constexpr std::string_view kDebeziumDecimal = "io.debezium.data.VariableScaleDecimal";
 
@@ -38,6 +38,6 @@ struct Decimal {
 Result<std::string, std::string> decimal_text(std::string_view unscaled, std::int32_t scale);
 // With `scale`, or else with that of the text. Rounds nothing. `precision` limits the digits.
 Result<Decimal, std::string> parse_decimal(std::string_view text, std::optional<std::int32_t> scale,
-                                           std::int32_t precision = kMostDecimalDigits);
+                                           std::int32_t precision = kMaxDecimalDigits);
 
 }  // namespace barnabas::serde

@@ -10,7 +10,7 @@
 
 namespace barnabas::serde {
 
-constexpr std::chrono::seconds kMostSearchTime(2);  // of all patterns in one walk, after its first second
+constexpr std::chrono::seconds kMaxSearchTime(2);  // of all patterns in one walk, after its first second
 
 std::string_view name_of(Format format) {
   constexpr std::string_view kNames[] = {"AVRO", "PROTOBUF", "JSON"};
@@ -61,7 +61,7 @@ void Budget::spend_search(std::size_t steps) {
   const std::time_t before = std::exchange(last_search_, now);
   if (before == 0 || before == now) return;
   if (!first_cpu_time_) first_cpu_time_ = thread_cpu_time();
-  is_spent_ |= thread_cpu_time() - *first_cpu_time_ > kMostSearchTime;
+  is_spent_ |= thread_cpu_time() - *first_cpu_time_ > kMaxSearchTime;
 }
 
 std::vector<std::string> Schema::problems_reading(const Schema& writer, Policy policy) const {
@@ -73,12 +73,12 @@ std::vector<std::string> Schema::problems_reading(const Schema& writer, Policy p
 Parsed parse_schema(Format format, std::string_view text, const std::vector<Referenced>& references,
                     Origin origin) {
   if (trim(text).empty()) return unexpected("The schema is empty.");
-  if (text.size() > kMostSchemaBytes)
-    return unexpected(concat("The schema has more than ", kMostSchemaBytes, " bytes."));
+  if (text.size() > kMaxSchemaBytes)
+    return unexpected(concat("The schema has more than ", kMaxSchemaBytes, " bytes."));
   std::size_t referenced_bytes = 0;
   for (const Referenced& one : references) referenced_bytes += one.text.size();
-  if (references.size() > kMostReferences || referenced_bytes > kMostReferencedBytes)
-    return unexpected(concat("A schema may refer to ", kMostReferences, " others with ", kMostReferencedBytes,
+  if (references.size() > kMaxReferences || referenced_bytes > kMaxReferencedBytes)
+    return unexpected(concat("A schema may refer to ", kMaxReferences, " others with ", kMaxReferencedBytes,
                              " bytes in all."));
   if (format == Format::kAvro) return parse_avro(text, references, origin);
   if (format == Format::kProtobuf) return parse_protobuf(text, references, origin);
@@ -92,13 +92,13 @@ std::string shown(std::string_view name) {
 
 void add_problems(Problems& to, const Problems& more) {
   for (const std::string& problem : more) {
-    if (to.size() < kMostProblems && std::ranges::count(to, problem) == 0) to.push_back(problem);
+    if (to.size() < kMaxProblems && std::ranges::count(to, problem) == 0) to.push_back(problem);
   }
 }
 
 Problems too_complex() {
-  return {concat("The schemas are too complex to compare: the limits are ", kMostDepth, " levels and ",
-                 kMostSteps, " steps.")};
+  return {concat("The schemas are too complex to compare: the limits are ", kMaxDepth, " levels and ",
+                 kMaxSteps, " steps.")};
 }
 
 }  // namespace barnabas::serde

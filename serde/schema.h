@@ -14,12 +14,12 @@
 
 namespace barnabas::serde {
 
-inline constexpr std::size_t kMostSchemaBytes = std::size_t{2} << 20;  // of one text
-inline constexpr std::size_t kMostReferences = 500;                    // also the indirect ones
-inline constexpr std::size_t kMostReferencedBytes = std::size_t{16} << 20;
-inline constexpr std::size_t kMostDepth = 200;        // of JSON texts, Avro data and comparisons
-inline constexpr std::size_t kMostSteps = 1'000'000;  // of one comparison
-inline constexpr std::size_t kMostProblems = 20;      // that a comparison reports
+inline constexpr std::size_t kMaxSchemaBytes = std::size_t{2} << 20;  // of one text
+inline constexpr std::size_t kMaxReferences = 500;                    // also the indirect ones
+inline constexpr std::size_t kMaxReferencedBytes = std::size_t{16} << 20;
+inline constexpr std::size_t kMaxDepth = 200;        // of JSON texts, Avro data and comparisons
+inline constexpr std::size_t kMaxSteps = 1'000'000;  // of one comparison
+inline constexpr std::size_t kMaxProblems = 20;      // that a comparison reports
 
 enum class Format : std::uint8_t { kAvro, kProtobuf, kJson };
 

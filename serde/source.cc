@@ -14,16 +14,16 @@ struct Collector {
     for (Reference reference : source.references) {
       reference.subject = in_context(context, reference.subject);
       if (!names.insert(reference.name).second) continue;  // shared, or part of a circle
-      if (names.size() > kMostReferences)
-        return concat("The schema has more than ", kMostReferences, " references.");
+      if (names.size() > kMaxReferences)
+        return concat("The schema has more than ", kMaxReferences, " references.");
       auto found = find(reference);
       if (!found) return std::move(found.error());
       if (found->format != source.format)
         return concat("The reference ", shown(reference.name), " has the format ", name_of(found->format),
                       ".");
       bytes += found->text.size();
-      if (bytes > kMostReferencedBytes)
-        return concat("The references have more than ", kMostReferencedBytes, " bytes.");
+      if (bytes > kMaxReferencedBytes)
+        return concat("The references have more than ", kMaxReferencedBytes, " bytes.");
       if (std::string error = add(*found, context_of(reference.subject)); !error.empty()) return error;
       texts.push_back({std::move(reference.name), std::move(found->text)});
     }

@@ -10,7 +10,7 @@
 namespace barnabas::serde {
 
 // The walks skip records and fields with longer paths, since each field repeats the path of its record.
-inline constexpr std::size_t kMostTagPathBytes = 4000;
+inline constexpr std::size_t kMaxTagPathBytes = 4000;
 
 // Gets each record and field with its usual path, followed by its other ones. Returns whether it has changed
 // the tags.

@@ -42,7 +42,7 @@ class TagWalk {
 
   // `scope` is empty or ends with a dot. The tags of a property belong to the field, not to its object.
   void json_node(json::Value& node, const std::string& scope, bool is_property = false) {
-    if (!node.is_object() || scope.size() > kMostTagPathBytes) return;
+    if (!node.is_object() || scope.size() > kMaxTagPathBytes) return;
     if (!is_property && (node.contains("properties") || child(node, "type") == "object"))
       see(node, false, {scope + "object"});
     for (const std::string_view keyword : {"properties", "definitions", "$defs"}) {
@@ -89,7 +89,7 @@ class TagWalk {
 // Returns the text with the visitor's changes.
 Result<std::string, std::string> visit_all_tags(Format format, std::string_view text, TagVisitor visit) {
   if (format == Format::kProtobuf) return protobuf::visit_tags(text, visit);
-  auto root = json::parse(text, {.what = "The schema", .depth_max = kMostDepth, .refuses_duplicates = false});
+  auto root = json::parse(text, {.what = "The schema", .depth_max = kMaxDepth, .refuses_duplicates = false});
   if (!root) return unexpected(std::move(root.error()));
   if (format == Format::kAvro)
     TagWalk(visit).avro_type(*root, "");

@@ -15,7 +15,7 @@ namespace barnabas::services {
 namespace {
 
 constexpr std::int64_t kRememberNs = 10'000'000'000;
-constexpr std::size_t kMostAccepted = 1000;
+constexpr std::size_t kMaxAccepted = 1000;
 constexpr std::chrono::milliseconds kFailureDelay(100);  // as after a failed login on a Kafka listener
 
 // Null for a mechanism that cannot use the caller's secret.
@@ -125,7 +125,7 @@ void Users::check_waiting() {
     if (user.principal.empty()) {
       user = user_in(realms, with_password(login.user, login.password), clock_.wall_ms());
       const MutexLock lock(mutex_);
-      if (accepted_.size() >= kMostAccepted) accepted_.clear();
+      if (accepted_.size() >= kMaxAccepted) accepted_.clear();
       if (!user.principal.empty() && realms == accepting_)
         accepted_[login.mark] = {user, clock_.monotonic_ns() + kRememberNs};
     }

@@ -229,8 +229,8 @@ std::string check_covered_data(const std::string& directory) {
 }
 
 std::string read_mounts() {
-  constexpr std::size_t kMostBytes = 64 << 20;
-  return read_file_bytes("/proc/self/mountinfo", FileKind::kAny, kMostBytes).value_or("");
+  constexpr std::size_t kMaxBytes = 64 << 20;
+  return read_file_bytes("/proc/self/mountinfo", FileKind::kAny, kMaxBytes).value_or("");
 }
 
 }  // namespace barnabas::apps

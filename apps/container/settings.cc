@@ -12,7 +12,7 @@
 #include "broker/configs/removed_options.h"
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
-#include "node/zookeeper/stack_settings.h"
+#include "node/zookeeper/settings.h"
 #include "security/java_properties.h"
 
 namespace barnabas::apps {

@@ -132,12 +132,12 @@ void wait_for_brokers(node::Server& server, std::int32_t count) {
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
 }
 
-// Creates the topics of KAFKA_CREATE_TOPICS that do not exist yet. With `has_stack`, the brokers for their
-// replicas may still be starting.
+// Creates the topics of KAFKA_CREATE_TOPICS that do not exist yet. With `has_zookeeper`, the brokers for
+// their replicas may still be starting.
 Result<void, std::string> create_topics(node::Server& server, const std::vector<services::NewTopic>& topics,
-                                        bool has_stack) {
+                                        bool has_zookeeper) {
   for (const services::NewTopic& topic : topics) {
-    if (has_stack) wait_for_brokers(server, topic.replication_factor.value_or(1));
+    if (has_zookeeper) wait_for_brokers(server, topic.replication_factor.value_or(1));
     client::Requester requester(*server.node().own_client(), std::chrono::seconds(10));
     const auto created = services::cluster::create_topic(requester, topic);
     start_logger.info("Topic ", topic.name, ": ", created ? "created" : created.error().message);

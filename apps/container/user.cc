@@ -51,8 +51,8 @@ Result<void, std::string> check_writable(const std::vector<std::string>& directo
 
 // Adds the files that the text names, and those that they name, such as the keytab in a JAAS file.
 void add_named_files(std::string_view text, std::set<std::string>& files) {
-  constexpr std::size_t kMostFiles = 1000;
-  for (auto at = text.find('/'); at != std::string_view::npos && files.size() < kMostFiles;) {
+  constexpr std::size_t kMaxFiles = 1000;
+  for (auto at = text.find('/'); at != std::string_view::npos && files.size() < kMaxFiles;) {
     const auto end = text.find_first_of(" \t\r\n\"',;:=]}", at);
     const std::string path(text.substr(at, end - at));
     std::error_code ignored;

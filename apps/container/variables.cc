@@ -6,7 +6,7 @@
 
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
-#include "node/zookeeper/stack_settings.h"
+#include "node/zookeeper/settings.h"
 
 namespace barnabas::apps {
 namespace {

@@ -38,16 +38,16 @@ bool soon(const std::function<bool()>& condition) {
   return true;
 }
 
-StackSettings settings_of(broker::ConfigTexts texts) {
+ZooKeeperSettings settings_of(broker::ConfigTexts texts) {
   texts.try_emplace("zookeeper.connect", "zoo:2181");
-  auto settings = take_stack_settings(texts);
+  auto settings = take_zookeeper_settings(texts);
   EXPECT_TRUE(settings && *settings);
-  return settings && *settings ? **settings : StackSettings();
+  return settings && *settings ? **settings : ZooKeeperSettings();
 }
 
-TEST(StackSettings, BrokersThatAreProbablyAloneDoNotWait) {
+TEST(ZooKeeperSettings, BrokersThatAreProbablyAloneDoNotWait) {
   for (const char* id : {"0", "1"}) {
-    const StackSettings alone = settings_of(
+    const ZooKeeperSettings alone = settings_of(
         {{"broker.id", id}, {"offsets.topic.replication.factor", "1"}, {"min.insync.replicas", "1"}});
     EXPECT_FALSE(alone.expects_others || alone.is_replicated);
   }
@@ -56,18 +56,19 @@ TEST(StackSettings, BrokersThatAreProbablyAloneDoNotWait) {
   EXPECT_TRUE(settings_of({{"default.replication.factor", " 3 "}}).is_replicated);
 }
 
-TEST(StackSettings, BrokersWithoutAnIdMayGetOneAboveTheReservedOnes) {
+TEST(ZooKeeperSettings, BrokersWithoutAnIdMayGetOneAboveTheReservedOnes) {
   EXPECT_EQ(settings_of({}).lowest_id, 1001);
   EXPECT_EQ(settings_of({{"broker.id", "-1"}, {"reserved.broker.max.id", "50"}}).lowest_id, 51);
   EXPECT_EQ(settings_of({{"broker.id", "0"}}).lowest_id, std::nullopt);
   EXPECT_EQ(settings_of({{"broker.id", "-1"}, {"node.id", "4"}}).lowest_id, std::nullopt);
   for (const char* wrong : {"many", "-2", "2147483647"}) {
     broker::ConfigTexts texts{{"zookeeper.connect", "zoo"}, {"reserved.broker.max.id", wrong}};
-    EXPECT_THAT(take_stack_settings(texts).error(), HasSubstr("for configuration reserved.broker.max.id"));
+    EXPECT_THAT(take_zookeeper_settings(texts).error(),
+                HasSubstr("for configuration reserved.broker.max.id"));
   }
 }
 
-TEST(StackSettings, ARaisedTimeoutAlsoAppliesToAnUnknownName) {
+TEST(ZooKeeperSettings, ARaisedTimeoutAlsoAppliesToAnUnknownName) {
   const auto wait_ms = [](const char* timeout) {
     return settings_of({{"zookeeper.connection.timeout.ms", timeout}}).name_timeout.count();
   };
@@ -76,26 +77,26 @@ TEST(StackSettings, ARaisedTimeoutAlsoAppliesToAnUnknownName) {
   EXPECT_EQ(wait_ms("60000"), 60'000);
 }
 
-TEST(StackSettings, SettingsOfKRaftComeFirst) {
+TEST(ZooKeeperSettings, SettingsOfKRaftComeFirst) {
   broker::ConfigTexts texts{{"zookeeper.connect", "zoo:2181"}, {"process.roles", "broker,controller"}};
-  const auto settings = take_stack_settings(texts);
+  const auto settings = take_zookeeper_settings(texts);
   ASSERT_TRUE(settings);
   EXPECT_FALSE(*settings);
   EXPECT_TRUE(texts.contains("zookeeper.connect"));
 }
 
-TEST(StackSettings, ReadsTimeoutsAndRejectsInvalidValues) {
-  const StackSettings settings = settings_of({{"zookeeper.session.timeout.ms", "6000"}});
+TEST(ZooKeeperSettings, ReadsTimeoutsAndRejectsInvalidValues) {
+  const ZooKeeperSettings settings = settings_of({{"zookeeper.session.timeout.ms", "6000"}});
   EXPECT_EQ(settings.session_timeout, std::chrono::seconds(6));
   EXPECT_EQ(settings.connection_timeout, std::chrono::seconds(6));
   broker::ConfigTexts wrong{{"zookeeper.connect", "zoo:x"}};
-  EXPECT_THAT(take_stack_settings(wrong).error(),
+  EXPECT_THAT(take_zookeeper_settings(wrong).error(),
               HasSubstr("Invalid value zoo:x for configuration zookeeper.connect"));
   wrong = {{"zookeeper.connect", "zoo"}, {"zookeeper.connection.timeout.ms", "0"}};
-  EXPECT_THAT(take_stack_settings(wrong).error(), HasSubstr("zookeeper.connection.timeout.ms"));
+  EXPECT_THAT(take_zookeeper_settings(wrong).error(), HasSubstr("zookeeper.connection.timeout.ms"));
 }
 
-TEST(StackSettings, BrokersWaitAMinuteForZooKeeperUnlessTheyHaveATimeout) {
+TEST(ZooKeeperSettings, BrokersWaitAMinuteForZooKeeperUnlessTheyHaveATimeout) {
   EXPECT_EQ(settings_of({}).start_timeout, std::chrono::seconds(60));
   EXPECT_EQ(settings_of({{"zookeeper.session.timeout.ms", "6000"}}).start_timeout, std::chrono::seconds(60));
   EXPECT_EQ(settings_of({{"zookeeper.session.timeout.ms", "90000"}}).start_timeout, std::chrono::seconds(90));
@@ -260,7 +261,7 @@ TEST_F(FoundingTest, TwoBrokersWithOneIdDoNotReplaceEachOther) {
 
 TEST_F(FoundingTest, TooManyAclNodesAreRefused) {
   for (const char* parent : {"/kafka-acl", "/kafka-acl/Topic"}) server.put(parent, "");
-  for (std::size_t i = 0; i < zookeeper::kMostAclNodes; ++i) server.put(concat("/kafka-acl/Topic/", i), "");
+  for (std::size_t i = 0; i < zookeeper::kMaxAclNodes; ++i) server.put(concat("/kafka-acl/Topic/", i), "");
   const auto found = zookeeper::read_acl_nodes(*nodes);
   EXPECT_THAT(found ? "" : found.error().message, HasSubstr("more than 20000 nodes"));
 }
@@ -294,7 +295,7 @@ class StackTest : public ::testing::Test {
     texts["num.network.threads"] = "1";
     texts["zookeeper.connect"] = connect;
     for (const auto& [key, value] : more) texts[key] = value;
-    StackSettings settings = **take_stack_settings(texts);
+    ZooKeeperSettings settings = **take_zookeeper_settings(texts);
     texts["process.roles"] = "broker,controller";
     Member& member = *members.emplace_back(std::make_unique<Member>());
     member.stack.emplace(std::move(settings), id, "127.0.0.1");

@@ -209,10 +209,10 @@ class BareNode {
   }
   void answer(std::deque<Reader>& readers) {
     // A response must fit into the socket, or two nodes could wait for each other.
-    constexpr std::ptrdiff_t kBatchesMax = 32;
+    constexpr std::ptrdiff_t kMaxBatches = 32;
     for (Reader& reader : readers) {
       if (!reader.waits || reader.unread.empty()) continue;
-      const auto end = reader.unread.begin() + std::min(std::ssize(reader.unread), kBatchesMax);
+      const auto end = reader.unread.begin() + std::min(std::ssize(reader.unread), kMaxBatches);
       sockets_.send(reader.socket, {reader.unread.begin(), end});
       reader.unread.erase(reader.unread.begin(), end);
       reader.waits = false;

@@ -9,8 +9,8 @@ namespace {
 
 // Values below 256 have a bucket each; above, every power of two has 128 buckets.
 constexpr int kSubBits = 7;
-constexpr int kMostBits = 40;
-constexpr std::int64_t kLargest = (std::int64_t{1} << kMostBits) - 1;
+constexpr int kMaxBits = 40;
+constexpr std::int64_t kMax = (std::int64_t{1} << kMaxBits) - 1;
 
 std::size_t bucket_of(std::int64_t value) {
   const auto wide = static_cast<std::uint64_t>(value);
@@ -27,10 +27,10 @@ std::int64_t end_of(std::size_t bucket) {
 
 }  // namespace
 
-Histogram::Histogram() : buckets_(bucket_of(kLargest) + 1) {}
+Histogram::Histogram() : buckets_(bucket_of(kMax) + 1) {}
 
 void Histogram::add(std::int64_t value) {
-  value = std::clamp<std::int64_t>(value, 0, kLargest);
+  value = std::clamp<std::int64_t>(value, 0, kMax);
   ++buckets_[bucket_of(value)];
   ++count_;
   max_ = std::max(max_, value);

@@ -15,7 +15,7 @@
 namespace barnabas::bench {
 namespace {
 
-constexpr std::int32_t kLargestResponse = 64 << 20;
+constexpr std::int32_t kMaxResponse = 64 << 20;
 
 constexpr std::uint8_t kTransactionalBit = 0x10;
 
@@ -55,8 +55,8 @@ bool Socket::connect(std::uint16_t port) {
   if (fd_ >= 0) close(fd_);
   fd_ = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd_ < 0) return false;
-  const timeval patience{10, 0};
-  setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+  const timeval timeout{10, 0};
+  setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   const int on = 1;
   setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   sockaddr_in address{};
@@ -89,7 +89,7 @@ std::optional<Buffer> Socket::receive() const {
   std::uint8_t length[4];
   if (!receive_exactly(length, sizeof length)) return std::nullopt;
   const auto size = load_be<std::int32_t>(length);
-  if (size < 4 || size > kLargestResponse) return std::nullopt;
+  if (size < 4 || size > kMaxResponse) return std::nullopt;
   Buffer frame(static_cast<std::size_t>(size));
   if (!receive_exactly(frame.data(), frame.size())) return std::nullopt;
   return frame;

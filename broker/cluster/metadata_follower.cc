@@ -19,7 +19,7 @@ using protocol::ErrorCode;
 
 const Logger follower_logger("broker.MetadataFollower");
 
-constexpr std::int32_t kBytesMax = 8 << 20;
+constexpr std::int32_t kMaxBytes = 8 << 20;
 constexpr std::chrono::milliseconds kWait(500);
 constexpr std::chrono::milliseconds kFetchTimeout(2'000);  // controller.quorum.request.timeout.ms
 constexpr std::chrono::milliseconds kFetchRetryDelay(20);
@@ -113,7 +113,7 @@ void MetadataFollower::fetch() {
   wanted.replica = {node_.id, node_.directory_id};
   wanted.leader_epoch = leader.epoch;
   wanted.wait_ms = kWait.count();
-  wanted.bytes_max = kBytesMax;
+  wanted.bytes_max = kMaxBytes;
   controller::HistoryMark mark;
   {
     const MutexLock lock(copying_);
@@ -281,7 +281,7 @@ void MetadataFollower::fetch_snapshot(controller::OffsetAndEpoch id, std::shared
   protocol::FetchSnapshotRequest request;
   request.cluster_id = node_.cluster_id;
   request.replica_id = node_.id;
-  request.max_bytes = kBytesMax;
+  request.max_bytes = kMaxBytes;
   auto& topic = request.topics.emplace_back();
   topic.name = kMetadataTopic;
   auto& partition = topic.partitions.emplace_back();

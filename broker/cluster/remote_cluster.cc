@@ -64,7 +64,7 @@ Result<std::string, std::string> RemoteCluster::find_cluster_id(std::chrono::mil
   }
 }
 
-RemoteCluster::Survey RemoteCluster::survey(std::chrono::milliseconds timeout) {
+RemoteCluster::Probe RemoteCluster::probe(std::chrono::milliseconds timeout) {
   using Response = Result<protocol::DescribeClusterResponse, client::Error>;
   client::Servers servers(threads_, threads_.shared_loop(0),
                           Peers::options("start", broker_id_, location_.security()));
@@ -78,7 +78,7 @@ RemoteCluster::Survey RemoteCluster::survey(std::chrono::milliseconds timeout) {
         node.address, request, {.timeout = timeout},
         [promise](Response response) { promise->set_value(std::move(response)); });
   }
-  Survey found;
+  Probe found;
   for (std::future<Response>& coming : responses) {
     const Response response = coming.get();
     if (response && response->error_code == 0) found.cluster_id = response->cluster_id;

@@ -31,12 +31,12 @@ class RemoteCluster {
   // Asks the quorum for the cluster's id. Blocks until a node answers; the error is for the operator.
   Result<std::string, std::string> find_cluster_id(std::chrono::milliseconds timeout);
   // Asks all nodes of the quorum once.
-  struct Survey {
+  struct Probe {
     std::optional<std::string> cluster_id;  // of a node that has one
     std::size_t empty_nodes = 0;            // wait for a cluster themselves
     std::size_t refusing_nodes = 0;         // do not admit this node or its question
   };
-  Survey survey(std::chrono::milliseconds timeout);
+  Probe probe(std::chrono::milliseconds timeout);
   // Begins to follow the metadata; see MetadataFollower::start.
   Result<void, std::string> follow(MetadataFollower::Node node, controller::HistoryFile history,
                                    QuorumTraffic& traffic, controller::Controller::Publisher publisher);

@@ -25,7 +25,7 @@ constexpr std::chrono::milliseconds kShortPause(20);
 constexpr std::chrono::seconds kStopTimeout(7);
 
 // If no controller answers for this time, no other broker can become leader.
-constexpr std::chrono::milliseconds kSilenceMax(1'500);
+constexpr std::chrono::milliseconds kMaxSilence(1'500);
 
 std::string refusal_text(ErrorCode error, const std::string& cluster_id) {
   switch (error) {
@@ -130,7 +130,7 @@ void RemoteMembership::leave() {
   ReleasableLock lock(mutex_);
   while (!may_stop_ && std::chrono::steady_clock::now() < deadline) {
     const std::int64_t answers = answers_;
-    if (!changed_.wait_for(lock, kSilenceMax, [&]() REQUIRES(mutex_) { return answers_ != answers; })) break;
+    if (!changed_.wait_for(lock, kMaxSilence, [&]() REQUIRES(mutex_) { return answers_ != answers; })) break;
   }
   if (!may_stop_)
     remote_membership_logger.warn(

@@ -90,7 +90,7 @@ std::optional<storage::LogCleanerConfig> log_cleaner_config(const ConfigLayers& 
   constexpr std::string_view kBuffer = "log.cleaner.dedupe.buffer.size";
   const std::int64_t buffer = layers.integer(kBuffer);
   // Smaller values are rejected now, but an earlier version may have stored one.
-  const std::int64_t least = config.threads * kLeastDedupeBytesPerCleaner;
+  const std::int64_t least = config.threads * kMinDedupeBytesPerCleaner;
   const MemoryShare share = shares::kCompaction.up_to(buffer);
   config.dedupe_buffer_bytes = std::max(layers.is_set(kBuffer) ? buffer : share.bytes(), least);
   if (!layers.is_set(kBuffer)) config.dedupe_bytes_if_short = std::max(share.bytes_if_short(), least);

@@ -140,8 +140,8 @@ ConfigVerdict check_group_configs(const ConfigLayers& layers, const ConfigTexts&
 
 ConfigVerdict check_client_metrics_configs(const OptionRegistry& registry, std::string_view subscription,
                                            const ConfigTexts& all) {
-  constexpr std::int64_t kShortestIntervalMs = 100;
-  constexpr std::int64_t kLongestIntervalMs = 3'600'000;
+  constexpr std::int64_t kMinIntervalMs = 100;
+  constexpr std::int64_t kMaxIntervalMs = 3'600'000;
   if (subscription.empty()) return invalid_request("Subscription name can't be empty");
   for (const auto& [key, value] : all) {
     const Option* option = registry.find(OptionScope::kClientMetrics, key);
@@ -150,7 +150,7 @@ ConfigVerdict check_client_metrics_configs(const OptionRegistry& registry, std::
     if (!parsed) return invalid_config(parsed.error());
     if (key == "interval.ms") {
       const std::int64_t interval_ms = std::get<std::int64_t>(*parsed);
-      if (interval_ms < kShortestIntervalMs || interval_ms > kLongestIntervalMs) {
+      if (interval_ms < kMinIntervalMs || interval_ms > kMaxIntervalMs) {
         return invalid_request(concat("Invalid value ", interval_ms,
                                       " for interval.ms, interval must be between 100 and 3600000 (1 hour)"));
       }

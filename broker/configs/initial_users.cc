@@ -11,7 +11,7 @@
 namespace barnabas::broker {
 namespace {
 
-constexpr std::int32_t kFewestIterations = 4096, kMostIterations = 16384;
+constexpr std::int32_t kMinIterations = 4096, kMaxIterations = 16384;
 
 using Fields = std::map<std::string, std::string, std::less<>>;
 
@@ -62,12 +62,12 @@ Result<controller::MetadataRecord, std::string> parse_initial_user(std::string_v
   if (password != nullptr && salted != nullptr)
     return refuse("You must only supply one of 'password' or 'saltedpassword' to add-scram");
   user.user = *field("name");
-  user.iterations = kFewestIterations;
+  user.iterations = kMinIterations;
   if (const std::string* count = field("iterations")) {
     const auto number = parse_number<std::int32_t>(*count);
     if (!number) return refuse("The 'iterations' value of add-scram is not a number");
-    if (*number < kFewestIterations) return refuse("The 'iterations' value must be >= 4096 for add-scram");
-    if (*number > kMostIterations) return refuse("The 'iterations' value must be <= 16384 for add-scram");
+    if (*number < kMinIterations) return refuse("The 'iterations' value must be >= 4096 for add-scram");
+    if (*number > kMaxIterations) return refuse("The 'iterations' value must be <= 16384 for add-scram");
     user.iterations = *number;
   }
   user.salt = security::random_salt();

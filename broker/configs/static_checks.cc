@@ -96,7 +96,7 @@ Checked check_retention(const ConfigLayers& layers) {
 
 Checked check_cleaner(const ConfigLayers& layers) {
   const std::int64_t threads = std::max<std::int64_t>(layers.integer("log.cleaner.threads"), 1);
-  if (layers.integer("log.cleaner.dedupe.buffer.size") / threads >= kLeastDedupeBytesPerCleaner) return {};
+  if (layers.integer("log.cleaner.dedupe.buffer.size") / threads >= kMinDedupeBytesPerCleaner) return {};
   return requirement("log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.");
 }
 
@@ -206,13 +206,13 @@ Checked check_groups(const ConfigLayers& layers) {
     }
   }
   constexpr std::string_view kInterval = "group.streams.task.offset.interval.ms",
-                             kLeastInterval = "group.streams.min.task.offset.interval.ms",
+                             kMinInterval = "group.streams.min.task.offset.interval.ms",
                              kWarmups = "group.streams.num.warmup.replicas",
-                             kMostWarmups = "group.streams.max.warmup.replicas";
-  if (layers.integer(kInterval) < layers.integer(kLeastInterval))
-    return refuse(concat(kInterval, " must be greater than or equal to ", kLeastInterval));
-  if (layers.integer(kWarmups) > layers.integer(kMostWarmups))
-    return refuse(concat(kWarmups, " must be less than or equal to ", kMostWarmups));
+                             kMaxWarmups = "group.streams.max.warmup.replicas";
+  if (layers.integer(kInterval) < layers.integer(kMinInterval))
+    return refuse(concat(kInterval, " must be greater than or equal to ", kMinInterval));
+  if (layers.integer(kWarmups) > layers.integer(kMaxWarmups))
+    return refuse(concat(kWarmups, " must be less than or equal to ", kMaxWarmups));
   if (auto repeated = repeated_tags(layers.fixed(), "group.streams.rack.aware.assignment.tags"))
     return refuse(std::move(*repeated));
   if (!contains(layers.list("group.coordinator.rebalance.protocols"), "classic")) {

@@ -13,7 +13,7 @@
 namespace barnabas::broker {
 
 // Minimum share of log.cleaner.dedupe.buffer.size for each cleaner thread.
-inline constexpr std::int64_t kLeastDedupeBytesPerCleaner = (1 << 20) + 1;
+inline constexpr std::int64_t kMinDedupeBytesPerCleaner = (1 << 20) + 1;
 
 // Checks Kafka's rules across dynamic keys. Returns Kafka's message for each rule that the current values
 // break.

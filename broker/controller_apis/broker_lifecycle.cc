@@ -38,9 +38,9 @@ void handle_broker_registration(const dispatch::RequestContext& context, const N
                                 dispatch::Reply<protocol::BrokerRegistrationResponse> reply) {
   protocol::BrokerRegistrationResponse response;
   const std::int32_t id = request.broker_id;
-  const Applicant applicant{id, request.incarnation_id, context.client->peer_address};
+  const Registrant registrant{id, request.incarnation_id, context.client->peer_address};
   const auto refuse = [&](ErrorCode error, const std::string& why) {
-    note_refused_registration(applicant, {error, why});
+    note_refused_registration(registrant, {error, why});
     response.error_code = wire(error);
     reply.send(response);
   };
@@ -57,14 +57,14 @@ void handle_broker_registration(const dispatch::RequestContext& context, const N
     service.liveness.make_way(id, controller::has_moved(known->endpoints, broker.endpoints));
   service.controller.register_broker(
       std::move(broker),
-      [applicant, reply = std::move(reply)](controller::ApiResult<std::int64_t> epoch) mutable {
+      [registrant, reply = std::move(reply)](controller::ApiResult<std::int64_t> epoch) mutable {
         protocol::BrokerRegistrationResponse registered;
         if (epoch) {
-          lifecycle_logger.info("Registered broker ", applicant.id, " at ", applicant.host, " with epoch ",
+          lifecycle_logger.info("Registered broker ", registrant.id, " at ", registrant.host, " with epoch ",
                                 *epoch);
           registered.broker_epoch = *epoch;
         } else {
-          note_refused_registration(applicant, epoch.error());
+          note_refused_registration(registrant, epoch.error());
           registered.error_code = wire(epoch.error().code);
         }
         reply.send(registered);

@@ -15,9 +15,9 @@ using protocol::wire;
 
 constexpr Uuid kTopicId = Uuid::reserved(1);
 // A node asks for more when it has these; controller.quorum.fetch.max.bytes.
-constexpr std::int64_t kServedBytesMax = 1 << 20;
+constexpr std::int64_t kMaxServedBytes = 1 << 20;
 // Nodes wait half a second. A fetch whose connection has ended is kept for this time at most.
-constexpr std::int32_t kWaitMsMax = 10'000;
+constexpr std::int32_t kMaxWaitMs = 10'000;
 
 // Where the leader can be reached through the listener that the node has used. Metadata that is not current
 // may have a former address, so `known` counts then: the address that this controller uses itself.
@@ -99,9 +99,9 @@ void handle_metadata_fetch(const dispatch::RequestContext& context, const NodeSe
   fetch.leader_epoch = partition.current_leader_epoch;
   fetch.offset = partition.fetch_offset;
   fetch.last_epoch = partition.last_fetched_epoch;
-  fetch.bytes_max = std::min<std::int64_t>(request.max_bytes, kServedBytesMax);
+  fetch.bytes_max = std::min<std::int64_t>(request.max_bytes, kMaxServedBytes);
   fetch.high_watermark = partition.high_watermark;
-  fetch.wait_ms = std::min(request.max_wait_ms, kWaitMsMax);
+  fetch.wait_ms = std::min(request.max_wait_ms, kMaxWaitMs);
   if (fetch.offset < 0 || fetch.last_epoch < 0 || fetch.last_epoch > fetch.leader_epoch)
     return refuse(ErrorCode::kInvalidRequest);
   service.controller.fetch_metadata(
@@ -135,7 +135,7 @@ void handle_fetch_snapshot(const dispatch::RequestContext& context, const NodeSe
   fetch.leader_epoch = wanted.current_leader_epoch;
   fetch.snapshot = {wanted.snapshot_id.end_offset, wanted.snapshot_id.epoch};
   fetch.position = wanted.position;
-  fetch.bytes_max = std::min<std::int64_t>(request.max_bytes, kServedBytesMax);
+  fetch.bytes_max = std::min<std::int64_t>(request.max_bytes, kMaxServedBytes);
   service.controller.fetch_snapshot(
       fetch, [&service, fetch, response = std::move(response), client = context.client,
               reply = std::move(reply)](controller::FetchedSnapshot shown) mutable {

@@ -22,23 +22,23 @@ class RecentRefusals {
   bool add(const Refusal& refusal) {
     const MutexLock lock(mutex_);
     if (std::ranges::count(known_, refusal) > 0) return false;
-    if (known_.size() == kMost) known_.pop_front();
+    if (known_.size() == kMax) known_.pop_front();
     known_.push_back(refusal);
     return true;
   }
 
  private:
-  static constexpr std::size_t kMost = 256;
+  static constexpr std::size_t kMax = 256;
   Mutex mutex_;
   std::deque<Refusal> known_ GUARDED_BY(mutex_);
 };
 
 }  // namespace
 
-void note_refused_registration(const Applicant& applicant, const controller::ApiError& error) {
+void note_refused_registration(const Registrant& registrant, const controller::ApiError& error) {
   static RecentRefusals refusals;
-  if (refusals.add({applicant.incarnation_id, error.code}))
-    registration_logger.warn("Broker ", applicant.id, " at ", applicant.host,
+  if (refusals.add({registrant.incarnation_id, error.code}))
+    registration_logger.warn("Broker ", registrant.id, " at ", registrant.host,
                              " cannot register: ", error.message);
 }
 

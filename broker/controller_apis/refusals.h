@@ -10,14 +10,14 @@
 namespace barnabas::broker {
 
 // A process that wants to register as a broker.
-struct Applicant {
+struct Registrant {
   std::int32_t id = -1;
   Uuid incarnation_id;
   std::string host;
 };
 
 // Logs one line for each process and error code.
-void note_refused_registration(const Applicant& applicant, const controller::ApiError& error);
+void note_refused_registration(const Registrant& registrant, const controller::ApiError& error);
 
 // Call with the outcome of a broker's request. The message of STALE_BROKER_EPOCH names the broker: one that
 // the controller does not know any more, or a client that pretends to be one.

@@ -215,7 +215,7 @@ bool FetchPlan::must_tell(std::size_t at, const Answer& answer) {
   const MutexLock lock(session_->mutex);
   FetchSession::Entry& entry = *taken_[at].entry;
   if (entry.is_removed) return !incremental_ || answer.has_error;
-  ToldPartition& told = entry.told;
+  SentPartition& told = entry.told;
   const bool changed = told.high_watermark != answer.high_watermark ||
                        told.log_start_offset != answer.log_start_offset ||
                        has_missed_start(entry, answer.log_start_offset);

@@ -22,7 +22,7 @@ namespace barnabas::broker {
 
 // The values of a partition in the last response to the client. Initially -1, so that the first response
 // always differs.
-struct ToldPartition {
+struct SentPartition {
   std::int64_t high_watermark = -1;
   std::int64_t log_start_offset = -1;
 };
@@ -62,7 +62,7 @@ class FetchSession : public std::enable_shared_from_this<FetchSession> {
 
     std::weak_ptr<FetchSession> session;  // constant
     FetchPartition partition;
-    ToldPartition told;
+    SentPartition told;
     std::uint64_t turn = 0;     // lower ones are served first
     std::uint64_t changes = 0;  // how often it was made due
     bool is_due = false;

@@ -16,7 +16,7 @@ namespace barnabas::broker {
 class FollowerHurry {
  public:
   static constexpr std::int64_t kLastsMs = 1'000;
-  static constexpr std::int32_t kLongestWaitMs = 20;  // of a fetch in that time
+  static constexpr std::int32_t kMaxWaitMs = 20;  // of a fetch in that time
 
   // `clock` must outlive this object.
   explicit FollowerHurry(const Clock& clock) : clock_(clock) {}

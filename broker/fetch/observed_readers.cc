@@ -15,9 +15,9 @@ std::optional<ObservedReaders::Observed> ObservedReaders::prolong(Partition& par
                                                                   std::int64_t duration_ms) {
   const std::int64_t now_ms = clock_.monotonic_ms();
   const MutexLock lock(mutex_);
-  if (observed_.size() == kPartitionsMax && !observed_.contains(partition.name())) {
+  if (observed_.size() == kMaxPartitions && !observed_.contains(partition.name())) {
     std::erase_if(observed_, [now_ms](const auto& entry) { return entry.second.until_ms < now_ms; });
-    if (observed_.size() == kPartitionsMax) return std::nullopt;
+    if (observed_.size() == kMaxPartitions) return std::nullopt;
   }
   Observed& observed = observed_[partition.name()];
   // A topic that was created again has a new Partition.
@@ -42,7 +42,7 @@ void ObservedReaders::note(Partition& partition, const dispatch::ClientConnectio
     return one.port == client.peer_port && one.host == client.peer_address;
   });
   if (reader == readers.end()) {
-    if (readers.size() == kReadersMax) {
+    if (readers.size() == kMaxReaders) {
       const auto oldest = std::ranges::min_element(readers, {}, &Reader::fetched_ms);
       found->second.since_ms = std::max(found->second.since_ms, oldest->fetched_ms);
       readers.erase(oldest);

@@ -19,7 +19,7 @@ namespace barnabas::broker {
 // Clock::monotonic_ms().
 class ObservedReaders {
  public:
-  static constexpr std::size_t kPartitionsMax = 1000, kReadersMax = 16;
+  static constexpr std::size_t kMaxPartitions = 1000, kMaxReaders = 16;
 
   // One connection.
   struct Reader {

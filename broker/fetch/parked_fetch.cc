@@ -113,7 +113,7 @@ void ParkedFetch::begin() {
   if (has_moved && look(false)) return;
   if (hurry() != nullptr) {
     hurry()->held().add(shared_from_this());
-    if (hurry()->is_on()) left_ms_ = std::min(left_ms_, FollowerHurry::kLongestWaitMs);
+    if (hurry()->is_on()) left_ms_ = std::min(left_ms_, FollowerHurry::kMaxWaitMs);
   }
   left_ms_ = std::max(left_ms_, pass.remote_wait_ms);
   waits_ = true;

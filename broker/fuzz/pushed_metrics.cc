@@ -9,9 +9,9 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace barnabas;  // NOLINT: one short program
-  constexpr std::size_t kSeriesMax = 8;
+  constexpr std::size_t kMaxSeries = 8;
   const ManualClock clock;
-  broker::PushedMetrics pushed(kSeriesMax, clock);
+  broker::PushedMetrics pushed(kMaxSeries, clock);
   const std::string all[] = {""};
   for (const char* instance : {"a", "a", "b"}) pushed.take({instance, "fuzzer", all, 1000}, {data, size});
   MetricsWriter writer;
@@ -25,6 +25,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (!line.starts_with("kafka_client_") || !series.insert(line.substr(0, line.rfind(' '))).second)
       __builtin_trap();
   }
-  if (series.size() > kSeriesMax) __builtin_trap();
+  if (series.size() > kMaxSeries) __builtin_trap();
   return 0;
 }

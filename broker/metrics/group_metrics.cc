@@ -16,13 +16,13 @@ namespace {
 
 using groups::GroupState;
 
-constexpr std::chrono::milliseconds kPatience{500};
+constexpr std::chrono::milliseconds kScrapeTimeout{500};
 
 void write_offsets(MetricsWriter& writer, const std::string& group, const std::string& topic,
-                   const std::vector<GroupSurvey::Offset>& offsets, const LogEnds::Ends& ends) {
+                   const std::vector<GroupCollector::Offset>& offsets, const LogEnds::Ends& ends) {
   double offset_sum = 0, lag_sum = 0;
   std::size_t known_offsets = 0, known_lags = 0;
-  for (const GroupSurvey::Offset& one : offsets) {
+  for (const GroupCollector::Offset& one : offsets) {
     if (one.offset < 0) continue;
     const MetricLabels labels{
         {"consumergroup", group}, {"partition", std::to_string(one.partition)}, {"topic", topic}};
@@ -49,10 +49,10 @@ void write_offsets(MetricsWriter& writer, const std::string& group, const std::s
 // The partitions of a topic that have had records, and in which a group has no offset within the log. None if
 // that is unknown for one.
 std::optional<std::vector<TopicPartition>> partitions_without_offset(
-    const controller::TopicImage& topic, const std::vector<GroupSurvey::Offset>& offsets,
+    const controller::TopicImage& topic, const std::vector<GroupCollector::Offset>& offsets,
     const LogEnds::Ends& ends) {
   std::map<std::int32_t, std::int64_t> committed;
-  for (const GroupSurvey::Offset& one : offsets) {
+  for (const GroupCollector::Offset& one : offsets) {
     if (one.offset < 0) return std::nullopt;
     committed[one.partition] = one.offset;
   }
@@ -82,7 +82,7 @@ void write_lag_without_offset(MetricsWriter& writer, const MetricLabels& labels,
 
 // All partitions of the topics that the groups read.
 std::set<TopicPartition> partitions_read(const controller::MetadataImage& image,
-                                         const GroupSurvey::Groups& groups) {
+                                         const GroupCollector::Groups& groups) {
   std::set<TopicPartition> names;
   for (const auto& [id, group] : groups) {
     for (const auto& [name, offsets] : group.topics) {
@@ -98,9 +98,9 @@ std::set<TopicPartition> partitions_read(const controller::MetadataImage& image,
 
 void GroupMetrics::write(MetricsWriter& writer) {
   write_counts(writer);
-  const auto survey = std::make_shared<GroupSurvey>();
-  survey->ask(groups_, share_states_, metadata_);
-  const GroupSurvey::Groups all = survey->wait(kPatience);
+  const auto collector = std::make_shared<GroupCollector>();
+  collector->ask(groups_, share_states_, metadata_);
+  const GroupCollector::Groups all = collector->wait(kScrapeTimeout);
   const auto image = metadata_.get();
   const LogEnds::Ends ends = find_ends(*image, partitions_read(*image, all), LogEnds::Side::kEnd);
   std::vector<std::pair<MetricLabels, std::vector<TopicPartition>>> lacking;
@@ -136,7 +136,7 @@ LogEnds::Ends GroupMetrics::find_ends(const controller::MetadataImage& image,
     else if (partition != nullptr && partition->has_leader())
       elsewhere[partition->leader].insert(name);
   }
-  ends.merge(log_ends_->ask(elsewhere, kPatience, side));
+  ends.merge(log_ends_->ask(elsewhere, kScrapeTimeout, side));
   return ends;
 }
 

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "broker/metadata_cache.h"
-#include "broker/metrics/group_survey.h"
+#include "broker/metrics/group_collector.h"
 #include "broker/metrics/log_ends.h"
 #include "broker/partition/partition_manager.h"
 #include "common/monitoring/metrics.h"

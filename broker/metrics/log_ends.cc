@@ -7,10 +7,10 @@
 
 namespace barnabas::broker {
 
-LogEnds::Ends LogEnds::ask(const ByLeader& wanted, std::chrono::milliseconds patience, Side side) {
+LogEnds::Ends LogEnds::ask(const ByLeader& wanted, std::chrono::milliseconds timeout, Side side) {
   for (const auto& [leader, partitions] : wanted) ask(leader, partitions, side);
   ReleasableLock lock(mutex_);
-  answered_.wait_for(lock, patience, [this]() REQUIRES(mutex_) { return awaited_.empty(); });
+  answered_.wait_for(lock, timeout, [this]() REQUIRES(mutex_) { return awaited_.empty(); });
   late_.merge(awaited_);
   return std::exchange(ends_, {});
 }

@@ -22,9 +22,9 @@ class LogEnds : public std::enable_shared_from_this<LogEnds> {
 
   explicit LogEnds(std::shared_ptr<client::Sender> brokers) : brokers_(std::move(brokers)) {}
 
-  // Sends one ListOffsets to each leader, and blocks for up to `patience`. Returns the ends that are known by
+  // Sends one ListOffsets to each leader, and blocks for up to `timeout`. Returns the ends that are known by
   // then. Skips a leader that has not answered an earlier call yet, so that it delays only one.
-  Ends ask(const ByLeader& wanted, std::chrono::milliseconds patience, Side side = Side::kEnd);
+  Ends ask(const ByLeader& wanted, std::chrono::milliseconds timeout, Side side = Side::kEnd);
 
  private:
   void ask(std::int32_t leader, const std::set<TopicPartition>& partitions, Side side);

@@ -7,7 +7,7 @@ void ExpectedRetries::expect(const Stream& stream, std::int32_t sequence, const 
   const MutexLock lock(mutex_);
   sweep(now_ms);
   const auto found = retries_.find(stream);
-  if (found == retries_.end() && retries_.size() == kMost) return;
+  if (found == retries_.end() && retries_.size() == kMax) return;
   if (found != retries_.end() && found->second.sequence < sequence && now_ms < found->second.ends_ms) return;
   retries_[stream] = {sequence, now_ms + kLifetimeMs};
   empty_ = false;

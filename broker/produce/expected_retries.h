@@ -20,7 +20,7 @@ class ExpectedRetries {
  public:
   // Batches in flight follow within milliseconds. A producer that has given up waits no longer than this.
   static constexpr std::int64_t kLifetimeMs = 5'000;
-  static constexpr std::size_t kMost = 10'000;  // further refusals are not remembered
+  static constexpr std::size_t kMax = 10'000;  // further refusals are not remembered
 
   // A producer's batches to one partition.
   struct Stream {

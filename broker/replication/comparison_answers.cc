@@ -7,10 +7,10 @@
 
 namespace barnabas::broker {
 
-std::optional<std::vector<storage::RecordPrint>> prints_of(const ComparisonAnswer& answer,
-                                                           std::int64_t from) {
-  using Kind = storage::RecordPrint::Kind;
-  std::vector<storage::RecordPrint> prints;
+std::optional<std::vector<storage::RecordFingerprint>> prints_of(const ComparisonAnswer& answer,
+                                                                 std::int64_t from) {
+  using Kind = storage::RecordFingerprint::Kind;
+  std::vector<storage::RecordFingerprint> prints;
   for (const auto& one : answer.records) {
     const auto kind = static_cast<Kind>(one.kind);
     if (one.offset < from || one.offset >= answer.to_offset || kind > Kind::kMarker) return std::nullopt;
@@ -25,8 +25,8 @@ void ComparisonAnswers::answer(const ComparisonQuestion& question,
                                std::move_only_function<void(ComparisonAnswer)> done) {
   // Followers repeat their questions, so a disk that hangs would otherwise take all threads of the pool.
   // The request for a repair is not repeated.
-  constexpr int kRunningMax = 2;
-  if (++running_ > kRunningMax && !question.is_lost) {
+  constexpr int kMaxRunning = 2;
+  if (++running_ > kMaxRunning && !question.is_lost) {
     --running_;
     ComparisonAnswer refusal;
     refusal.error_code = protocol::wire(protocol::ErrorCode::kThrottlingQuotaExceeded);
@@ -82,11 +82,11 @@ protocol::ErrorCode ComparisonAnswers::compare(const storage::Log& log, const Co
                                                ComparisonAnswer& answer) {
   const auto excerpt = storage::LogExcerpt::read(
       log, question.from_offset, question.to_offset,
-      std::clamp<std::int64_t>(question.max_bytes, 0, ComparisonParts::kStepBytesMax));
+      std::clamp<std::int64_t>(question.max_bytes, 0, ComparisonParts::kMaxStepBytes));
   if (!excerpt) return error_code_of(excerpt.error().code);
   answer.is_equal =
       excerpt->to() == question.to_offset && excerpt->digest() == static_cast<std::uint64_t>(question.digest);
-  const auto prints = answer.is_equal ? storage::RecordPrints{excerpt->to()}
+  const auto prints = answer.is_equal ? storage::RecordFingerprints{excerpt->to()}
                                       : excerpt->prints(static_cast<std::uint64_t>(question.secret));
   pace_.record(excerpt->bytes_read(), prints ? prints->records.size() : 0);
   if (!prints) {
@@ -94,7 +94,7 @@ protocol::ErrorCode ComparisonAnswers::compare(const storage::Log& log, const Co
     return error_code_of(prints.error().code);
   }
   answer.to_offset = prints->to;
-  for (const storage::RecordPrint& print : prints->records) {
+  for (const storage::RecordFingerprint& print : prints->records) {
     auto& added = answer.records.emplace_back();
     added.offset = print.offset;
     added.key_hash = static_cast<std::int64_t>(print.key);

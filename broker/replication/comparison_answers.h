@@ -16,7 +16,8 @@ using ComparisonQuestion = protocol::DescribeClusterRequest::RangeToCompare;
 using ComparisonAnswer = protocol::DescribeClusterResponse::ComparedRange;
 
 // The records of an answer to a question from `from` on; nullopt unless they ascend within its range.
-std::optional<std::vector<storage::RecordPrint>> prints_of(const ComparisonAnswer& answer, std::int64_t from);
+std::optional<std::vector<storage::RecordFingerprint>> prints_of(const ComparisonAnswer& answer,
+                                                                 std::int64_t from);
 
 // Keeps nothing between two questions. Thread-safe; must outlive the last callback of the scheduler.
 class ComparisonAnswers {

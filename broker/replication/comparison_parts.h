@@ -16,7 +16,7 @@ namespace barnabas::broker {
 
 // The referenced objects outlive the last callback of the scheduler.
 struct ComparisonParts {
-  static constexpr std::int64_t kStepBytesMax = 1 << 20;
+  static constexpr std::int64_t kMaxStepBytes = 1 << 20;
 
   std::int32_t broker_id;
   storage::LogCheckConfig check;

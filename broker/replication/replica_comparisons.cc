@@ -15,7 +15,7 @@ const Logger comparisons_logger("kafka.server.ReplicaComparisons");
 constexpr std::chrono::milliseconds kComparisonPause(1000);
 constexpr std::int64_t kSearchForDueMs = 10'000;
 constexpr std::int64_t kAfterFailedComparisonMs = 600'000;
-constexpr int kStallsMax = 10;
+constexpr int kMaxStalls = 10;
 // The places in the arrays of a LogDifference.
 constexpr std::size_t kFollowerSide = 0, kLeaderSide = 1;
 
@@ -140,7 +140,7 @@ ReplicaComparisons::Next ReplicaComparisons::step() {
   ComparisonQuestion question;
   question.from_offset = comparison.position();
   question.max_bytes =
-      static_cast<std::int32_t>(std::min(parts_.check.bytes_per_second / 2, ComparisonParts::kStepBytesMax));
+      static_cast<std::int32_t>(std::min(parts_.check.bytes_per_second / 2, ComparisonParts::kMaxStepBytes));
   auto own = storage::LogExcerpt::read(log, question.from_offset,
                                        std::min(comparison.end(), log.high_watermark()), question.max_bytes);
   if (!own) return stall(own.error().to_string());
@@ -198,7 +198,7 @@ ReplicaComparisons::Next ReplicaComparisons::take(const storage::LogExcerpt& own
   const auto others = prints_of(answer, comparison.position());
   if (!others || answer.to_offset > own.to()) return stall("its answer is invalid");
   if (answer.to_offset <= comparison.position()) return stall("its high watermark is behind");
-  const auto prints = answer.is_equal && !comparison.is_compacted() ? storage::RecordPrints{own.to()}
+  const auto prints = answer.is_equal && !comparison.is_compacted() ? storage::RecordFingerprints{own.to()}
                                                                     : own.prints(run_->secret);
   if (!prints) {
     log.suspect(comparison.position());
@@ -212,7 +212,7 @@ ReplicaComparisons::Next ReplicaComparisons::take(const storage::LogExcerpt& own
 }
 
 ReplicaComparisons::Next ReplicaComparisons::stall(std::string_view why) {
-  if (++run_->stalls < kStallsMax) return Next::kPause;
+  if (++run_->stalls < kMaxStalls) return Next::kPause;
   comparisons_logger.warn("Cannot compare ", run_->partition->name(), " with its leader, broker ",
                           run_->leader.first, ": ", why);
   end_run(std::min(parts_.check.interval_ms, kAfterFailedComparisonMs));

@@ -32,7 +32,7 @@ constexpr std::chrono::seconds kStartsInterval(1);
 constexpr std::chrono::seconds kReportInterval(2);
 // In one leader epoch. A leader whose metadata lags may miss the first. Older ones let the replica join after
 // each.
-constexpr int kReportsMax = 3;
+constexpr int kMaxReports = 3;
 constexpr std::int64_t kAskLatest = -1;
 constexpr std::int64_t kAskEarliest = -2;
 
@@ -105,7 +105,7 @@ std::optional<WantedRecords> ReplicaFetcher::wanted(const Source& source, Time n
   if (source.not_before > now || !source.partition->can_copy()) return std::nullopt;
   // A full replica only reports its end, and only to a leader that may need it to find the committed records.
   const bool is_full = source.partition->log().folder().lacks_space();
-  if (is_full && (source.answered_reports >= kReportsMax || source.next_report > now ||
+  if (is_full && (source.answered_reports >= kMaxReports || source.next_report > now ||
                   !source.partition->lacks_in_sync()))
     return std::nullopt;
   if (!source.is_caught_up && source.partition->is_throttled_follower() && environment_.quota.is_exceeded())

@@ -13,8 +13,8 @@ namespace {
 using PatchState = storage::LogPatch::State;
 
 constexpr std::int32_t kPatchFetchBytes = 4 << 20;
-constexpr std::int64_t kFirstPatchWaitMs = 100, kLongestPatchWaitMs = 5'000;
-constexpr std::int64_t kLongestHandoverMs = 300'000;
+constexpr std::int64_t kFirstPatchWaitMs = 100, kMaxPatchWaitMs = 5'000;
+constexpr std::int64_t kMaxHandoverMs = 300'000;
 // A patch that would lose more than this outlasts the first waits, which add up to half a minute.
 constexpr std::int64_t kCheapPatchBytes = 16 << 20;
 constexpr int kWaitsOfCostlyPatch = 10;
@@ -169,7 +169,7 @@ bool ReplicaPatch::awaits_handover(const controller::PartitionImage& state, std:
       source_end < damage_.to || state.directory_of(source_) == controller::kDirectoryLost)
     return false;
   const std::int64_t now_ms = environment_.clock.monotonic_ms();
-  if (!handover_until_ms_) handover_until_ms_ = now_ms + kLongestHandoverMs;
+  if (!handover_until_ms_) handover_until_ms_ = now_ms + kMaxHandoverMs;
   return now_ms < *handover_until_ms_;
 }
 
@@ -265,7 +265,7 @@ void ReplicaPatch::wait() {
   answers_.clear();
   has_copied_ = false;
   not_before_ms_ = environment_.clock.monotonic_ms() +
-                   std::min(kFirstPatchWaitMs << std::min(waits_, kWaitsOfCostlyPatch), kLongestPatchWaitMs);
+                   std::min(kFirstPatchWaitMs << std::min(waits_, kWaitsOfCostlyPatch), kMaxPatchWaitMs);
   ++waits_;
   if (patch_ && (waits_ > kWaitsOfCostlyPatch || patch_->unfinished_bytes() < kCheapPatchBytes))
     patch_->rest();

@@ -20,9 +20,9 @@ const Logger repairs_logger("kafka.server.ReplicaRepairs");
 
 constexpr std::chrono::milliseconds kBetweenRepairSteps(100);
 constexpr std::chrono::milliseconds kBetweenPatchSteps(5);
-constexpr std::ptrdiff_t kWritingPatchesMax = 4;  // each holds some megabytes
+constexpr std::ptrdiff_t kMaxWritingPatches = 4;  // each holds some megabytes
 constexpr std::int64_t kAfterFailedRepairMs = 10'000;
-constexpr std::int64_t kLeaderlessMaxMs = 300'000;
+constexpr std::int64_t kMaxLeaderlessMs = 300'000;
 
 RepairOutcome cut_replica(Partition& partition) {
   if (auto done = partition.cut_damage(); !done) return std::unexpected(done.error());
@@ -279,7 +279,7 @@ DamagedReplica ReplicaRepairs::describe(const controller::MetadataImage& image,
           .has_caught_up = partition.has_caught_up(),
           .is_only_copy = is_only_copy,
           .risks_unclean_election =
-              may_be_unclean && environment_.clock.monotonic_ms() - repair.led_ms < kLeaderlessMaxMs,
+              may_be_unclean && environment_.clock.monotonic_ms() - repair.led_ms < kMaxLeaderlessMs,
           .can_patch = !needs_cut && !awaits_follower && storage::LogRepair(partition.log()).can_patch(),
           .lacks_only_oldest = storage::lacks_only_oldest(partition.log()),
           .source = best_source(partition, state, damage, source)};
@@ -302,7 +302,7 @@ RepairOutcome ReplicaRepairs::patch(const controller::MetadataImage& image,
         partition, holder == holders_.end() ? -1 : holder->second);
   }
   writing_patches_ -= repair.patch->is_writing() ? 1 : 0;
-  const auto progress = repair.patch->step(image, state, writing_patches_ < kWritingPatchesMax);
+  const auto progress = repair.patch->step(image, state, writing_patches_ < kMaxWritingPatches);
   writing_patches_ += repair.patch->is_writing() ? 1 : 0;
   if (!progress) return std::unexpected(progress.error());
   if (*progress != ReplicaPatch::Progress::kDone)

@@ -22,7 +22,7 @@ const Logger dead_letter_logger("org.apache.kafka.server.share.dlq.ShareGroupDLQ
 
 constexpr std::string_view kTopicTakesDeadLetters = "errors.deadletterqueue.group.enable";
 constexpr std::int64_t kFirstRetryMs = 50;
-constexpr std::int64_t kLongestRetryMs = 2'000;
+constexpr std::int64_t kMaxRetryMs = 2'000;
 constexpr std::int32_t kProduceTimeoutMs = 25'000;  // below the timeout of the request
 
 template <class Value>
@@ -92,7 +92,7 @@ void DeadLetterQueue::add(DeadLetterJob job) {
 void DeadLetterQueue::enqueue(WorkPointer work) {
   {
     const MutexLock lock(mutex_);
-    if (attempts_ == kMostAttemptsAtOnce) return waiting_.push_back(std::move(work));
+    if (attempts_ == kMaxAttemptsAtOnce) return waiting_.push_back(std::move(work));
     ++attempts_;
   }
   environment_.scheduler.run_blocking(work::kDiskReads, [this, work = std::move(work)] { attempt(work); });
@@ -220,7 +220,7 @@ void DeadLetterQueue::retry(const WorkPointer& work, const std::string& reason) 
   if (!work->quiet_since_ms) work->quiet_since_ms = now_ms;
   leave();
   const std::chrono::milliseconds pause(work->pause_ms);
-  work->pause_ms = std::min(2 * work->pause_ms, kLongestRetryMs);
+  work->pause_ms = std::min(2 * work->pause_ms, kMaxRetryMs);
   environment_.scheduler.after(pause, [this, work] { enqueue(work); });
 }
 

@@ -40,7 +40,7 @@ struct DeadLetterJob {
 class DeadLetterQueue {
  public:
   // Each attempt holds one batch in memory. A job that waits holds none.
-  static constexpr std::size_t kMostAttemptsAtOnce = 32;
+  static constexpr std::size_t kMaxAttemptsAtOnce = 32;
   // Errors that may pass are retried without end, with a warning in each such period.
   static constexpr std::int64_t kWarningPeriodMs = 60'000;
 

@@ -20,11 +20,11 @@ const Logger partition_logger("kafka.server.share.SharePartition");
 
 // The maximum number of reads in one call that skip aborted, deleted or compacted records. Longer ranges need
 // several calls, because the partition is locked during a call.
-constexpr int kMostTries = 16;
+constexpr int kMaxTries = 16;
 // How long pages that were read are expected in the page cache.
 constexpr std::int64_t kWarmMs = 1'000;
 // Limits one write, so that a record of __share_group_state stays well below the maximum message size.
-constexpr std::size_t kMostBatchesPerWrite = 10'000;
+constexpr std::size_t kMaxBatchesPerWrite = 10'000;
 
 storage::ReadBound bound_of(bool committed_only) {
   return committed_only ? storage::ReadBound::kLastStable : storage::ReadBound::kHighWatermark;
@@ -214,7 +214,7 @@ HostedPartition::Taken HostedPartition::take(const Wants& wants) {
   if (is_warming_) return taken;
   const broker::ShareGroupConfig& now = config();
   std::optional<storage::CachedReadsOnly> cached;
-  for (int attempt = 0; attempt < kMostTries; ++attempt) {
+  for (int attempt = 0; attempt < kMaxTries; ++attempt) {
     taken.goes_on = false;
     if (status_ != Status::kReady || !core_->can_acquire(limits_of(now))) break;
     const bool may_block = may_block_until_ms_ != INT64_MIN &&
@@ -339,7 +339,7 @@ std::optional<StateWrite> HostedPartition::next_write() {
   write.delivery_complete_count = core_->delivery_complete_count();
   while (!waiting_.empty()) {
     PendingWrite& next = waiting_.front();
-    const bool fits = write.batches.size() + next.batches.size() <= kMostBatchesPerWrite;
+    const bool fits = write.batches.size() + next.batches.size() <= kMaxBatchesPerWrite;
     if (!write.batches.empty() && (!fits || overlaps(write.batches, next.batches))) break;
     for (const StateBatch& batch : next.batches) append_joined(write.batches, batch);
     writing_.push_back(std::move(next));

@@ -14,7 +14,7 @@ using protocol::ErrorCode;
 
 constexpr std::int8_t kLastCompressionType = 4;  // none, gzip, snappy, lz4, zstd
 // The last push of a client stays long enough for a scrape.
-constexpr std::int64_t kShortestKeepMs = 60'000;
+constexpr std::int64_t kMinKeepMs = 60'000;
 
 std::int32_t subscription_id_of(const TelemetryPlan& plan) {
   std::uint32_t crc = crc32c(as_bytes(std::to_string(plan.push_interval_ms)));
@@ -115,7 +115,7 @@ ErrorCode ClientMetrics::accept_push(const ClientAttributes& attributes, const T
     return plain.error() == records::DecompressError::kTooLarge ? ErrorCode::kTelemetryTooLarge
                                                                 : ErrorCode::kInvalidRecord;
   const std::int64_t keep_ms =
-      std::max(kShortestKeepMs, push.terminating ? 0 : std::int64_t{3} * wanted->push_interval_ms);
+      std::max(kMinKeepMs, push.terminating ? 0 : std::int64_t{3} * wanted->push_interval_ms);
   const PushedMetrics::Source source{push.client_instance_id.to_string(), attributes.client_id,
                                      wanted->metrics, keep_ms};
   return pushed_.take(source, *plain) ? ErrorCode::kNone : ErrorCode::kInvalidRecord;

@@ -102,7 +102,7 @@ class OtlpDecoder {
     each(message, tag, [this](const ProtoField& pair) {
       const ByteView value = last(pair.bytes, kValue).bytes;
       const ProtoField text = last(value, kStringValue), number = last(value, kIntegerValue);
-      if ((text.tag == 0 && number.tag == 0) || point_.attributes.size() > OtlpPoint::kAttributesMax) return;
+      if ((text.tag == 0 && number.tag == 0) || point_.attributes.size() > OtlpPoint::kMaxAttributes) return;
       point_.attributes.push_back({as_text(last(pair.bytes, kKey).bytes), as_text(text.bytes), std::nullopt});
       if (number.tag != 0) point_.attributes.back().number = static_cast<std::int64_t>(number.number);
     });

@@ -21,7 +21,7 @@ struct OtlpPoint {
     std::optional<std::int64_t> number;  // instead of a text
   };
   // The decoder keeps at most one more, so that an excess can be seen.
-  static constexpr std::size_t kAttributesMax = 16;
+  static constexpr std::size_t kMaxAttributes = 16;
 
   std::string_view name;
   std::vector<Attribute> attributes;  // those with a text or an integer: of the resource, then of the point

@@ -33,7 +33,7 @@ std::string label_value(std::string_view text) {
 bool is_within_limits(const PushedMetrics::Source& source, const OtlpPoint& point) {
   std::size_t bytes = source.client_id.size() + point.name.size();
   for (const auto& [key, value, number] : point.attributes) bytes += key.size() + value.size();
-  return bytes <= PushedMetrics::kSeriesBytesMax && point.attributes.size() <= OtlpPoint::kAttributesMax;
+  return bytes <= PushedMetrics::kMaxSeriesBytes && point.attributes.size() <= OtlpPoint::kMaxAttributes;
 }
 
 // Sorted, and without empty values, which Prometheus treats as missing: equal series have equal labels.
@@ -58,7 +58,7 @@ bool PushedMetrics::take(const Source& source, ByteView otlp) {
     if (std::ranges::none_of(source.prefixes,
                              [name](const auto& prefix) { return name.starts_with(prefix); }))
       return;
-    if (kept == kSeriesOfClientMax || !is_within_limits(source, point)) {
+    if (kept == kMaxSeriesOfClient || !is_within_limits(source, point)) {
       ++dropped;
       return;
     }

@@ -21,8 +21,8 @@ namespace barnabas::broker {
 // Thread-safe.
 class PushedMetrics {
  public:
-  static constexpr std::size_t kSeriesOfClientMax = 1000;
-  static constexpr std::size_t kSeriesBytesMax = 1024;  // name and labels together
+  static constexpr std::size_t kMaxSeriesOfClient = 1000;
+  static constexpr std::size_t kMaxSeriesBytes = 1024;  // name and labels together
 
   struct Source {
     std::string instance_id;

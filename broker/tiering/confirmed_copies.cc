@@ -56,7 +56,7 @@ FoundCopies find_copies(TieringParts& parts, const storage::RemoteLog& remote, s
 
 // Otherwise this broker may be the one with a wrong store, and the others read copies that it cannot see.
 bool is_store_of_all_replicas(TieringParts& parts, const storage::Log& log) {
-  constexpr std::int64_t kFreshMs = 4 * storage::Heartbeat::kLongestIntervalMs;
+  constexpr std::int64_t kFreshMs = 4 * storage::Heartbeat::kMaxIntervalMs;
   const auto topic = parts.shared.metadata.get()->topic(log.topic_id());
   const auto* partition = topic ? topic->partition(log.partition().partition) : nullptr;
   if (partition == nullptr) return false;

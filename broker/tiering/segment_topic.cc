@@ -167,13 +167,13 @@ SegmentTopic::Done SegmentTopic::add_missing(const storage::RemotePartition& par
 }
 
 storage::StoreResult<std::vector<storage::StoreIdentity::Sample>> SegmentTopic::samples() {
-  constexpr std::size_t kMostSamples = 100;
+  constexpr std::size_t kMaxSamples = 100;
   const auto sources = catch_up_all();
   if (!sources) return unexpected(sources.error());
   std::vector<storage::StoreIdentity::Sample> found;
   for (const storage::RemotePartition& partition : with_events()) {
     if (auto newest = log_of(partition)->newest()) found.push_back({partition, std::move(*newest)});
-    if (found.size() == kMostSamples) break;
+    if (found.size() == kMaxSamples) break;
   }
   for (const Done& read : *sources)
     if (!read && found.empty()) return unexpected(read.error());

@@ -9,7 +9,7 @@
 namespace barnabas::broker {
 namespace {
 
-constexpr std::int64_t kShortestHeartbeatMs = 500;
+constexpr std::int64_t kMinHeartbeatMs = 500;
 
 Uuid digest_as_id(ByteView bytes) {
   Uuid id;
@@ -36,14 +36,13 @@ Uuid boot_of_kernel(storage::FileSystem& files) {
 }  // namespace
 
 storage::StoreClaim::Claimant TieringParts::claimant() const {
-  storage::Heartbeat heartbeat{
-      .cluster = cluster(),
-      .broker = shared.identity.node_id,
-      .written_ms = clock.wall_ms(),
-      .interval_ms = std::clamp(setting("remote.log.manager.task.interval.ms"), kShortestHeartbeatMs,
-                                storage::Heartbeat::kLongestIntervalMs),
-      .place = place_of_broker(shared),
-      .boot = boot_of_kernel(shared.environment.files)};
+  storage::Heartbeat heartbeat{.cluster = cluster(),
+                               .broker = shared.identity.node_id,
+                               .written_ms = clock.wall_ms(),
+                               .interval_ms = std::clamp(setting("remote.log.manager.task.interval.ms"),
+                                                         kMinHeartbeatMs, storage::Heartbeat::kMaxIntervalMs),
+                               .place = place_of_broker(shared),
+                               .boot = boot_of_kernel(shared.environment.files)};
   const auto image = shared.metadata.get();
   for (const auto& [id, member] : image->brokers())
     if (!member->incarnation_id.is_zero()) heartbeat.members.insert(member->incarnation_id);

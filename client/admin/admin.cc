@@ -26,7 +26,7 @@ class Admin::Attempts : public std::enable_shared_from_this<Attempts> {
         max_version_(max_version),
         make_(std::move(make)),
         done_(std::move(done)),
-        deadline_(steady_clock::now() + admin_.patience_.total) {}
+        deadline_(steady_clock::now() + admin_.retry_policy_.total) {}
 
   void begin() {
     if (const auto* target = std::get_if<Target>(&to_))
@@ -43,7 +43,7 @@ class Admin::Attempts : public std::enable_shared_from_this<Attempts> {
  private:
   milliseconds time_left() const { return std::chrono::ceil<milliseconds>(deadline_ - steady_clock::now()); }
   milliseconds timeout() const {
-    return std::max(std::min(admin_.patience_.attempt, time_left()), milliseconds(1));
+    return std::max(std::min(admin_.retry_policy_.attempt, time_left()), milliseconds(1));
   }
 
   void send(Target target) {
@@ -53,15 +53,15 @@ class Admin::Attempts : public std::enable_shared_from_this<Attempts> {
 
   void ended(Result<bool, Error> again) {
     ++count_;
-    const Patience& patience = admin_.patience_;
+    const RetryPolicy& retry_policy = admin_.retry_policy_;
     if (again && !*again) return done_({});
     if (const auto* coordinator = std::get_if<Coordinator>(&to_)) *coordinator->node = -1;
     const bool may_pass = again || again.error().is_of_connection() || is_busy(again.error().code);
     // Without a connection, the sender has already waited before its next round of attempts.
     const bool has_waited = !again && again.error().kind == Error::Kind::kCannotConnect;
     const milliseconds delay =
-        has_waited ? milliseconds(10) : patience.backoff.delay(count_, *system_random());
-    if (may_pass && delay < time_left() && patience.goes_on && patience.goes_on()) {
+        has_waited ? milliseconds(10) : retry_policy.backoff.delay(count_, *system_random());
+    if (may_pass && delay < time_left() && retry_policy.goes_on && retry_policy.goes_on()) {
       return admin_.sender_->after(delay, [self = shared_from_this()](Result<void, Error> waited) {
         if (!waited) return self->done_(std::move(waited));
         self->begin();
@@ -86,7 +86,7 @@ void Admin::repeat(Destination to, std::int16_t max_version, MakeCall make, Call
 }
 
 std::int32_t Admin::server_timeout_ms() const {
-  return static_cast<std::int32_t>(std::min<std::int64_t>(patience_.attempt.count() * 3 / 4, INT32_MAX));
+  return static_cast<std::int32_t>(std::min<std::int64_t>(retry_policy_.attempt.count() * 3 / 4, INT32_MAX));
 }
 
 std::int32_t node_of(const Destination& destination) {

@@ -64,7 +64,7 @@ struct AdminCall {
 bool is_busy(protocol::ErrorCode code);
 
 // Names in comments are those of Kafka's admin client.
-struct Patience {
+struct RetryPolicy {
   std::chrono::milliseconds total{60'000};    // default.api.timeout.ms: for all attempts together
   std::chrono::milliseconds attempt{30'000};  // request.timeout.ms
   Backoff backoff{std::chrono::milliseconds(100), std::chrono::milliseconds(1000)};  // retry.backoff.*
@@ -79,8 +79,8 @@ struct Patience {
 class Admin {
  public:
   // Requests for any node go to `any`.
-  Admin(Sender& sender, Patience patience, Target any = {})
-      : sender_(&sender), patience_(std::move(patience)), any_(any) {}
+  Admin(Sender& sender, RetryPolicy retry_policy, Target any = {})
+      : sender_(&sender), retry_policy_(std::move(retry_policy)), any_(any) {}
 
   // `done` gets the last response, whose error codes are for the caller. A request without a response is
   // repeated, too, although the server may have handled it.
@@ -88,8 +88,8 @@ class Admin {
   void ask(Destination to, Request request, Callback<Response> done,
            std::int16_t max_version = kNewestVersion) const {
     const auto last = std::make_shared<Response>();
-    auto make = [request = std::move(request), last, passes = patience_.passes](RequestOptions options,
-                                                                                Callback<bool> answered) {
+    auto make = [request = std::move(request), last, passes = retry_policy_.passes](RequestOptions options,
+                                                                                    Callback<bool> answered) {
       return make_call<Response>(
           request, options,
           [last, passes, answered = std::move(answered)](Result<Response, Error> got) mutable {
@@ -137,7 +137,7 @@ class Admin {
   void repeat(Destination to, std::int16_t max_version, MakeCall make, Callback<void> done) const;
 
   Sender* sender_;
-  Patience patience_;
+  RetryPolicy retry_policy_;
   Target any_;
 };
 

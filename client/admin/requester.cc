@@ -51,11 +51,11 @@ Requester Requester::at(std::int32_t broker) const {
 }
 
 bool Requester::pause() {
-  constexpr std::chrono::milliseconds kLongestPause(20);
+  constexpr std::chrono::milliseconds kMaxPause(20);
   if (std::chrono::steady_clock::now() + pause_ >= deadline_) return false;
-  if (on_stall_ && pause_ == kLongestPause) on_stall_();
+  if (on_stall_ && pause_ == kMaxPause) on_stall_();
   std::this_thread::sleep_for(pause_);
-  pause_ = std::min(pause_ * 2, kLongestPause);
+  pause_ = std::min(pause_ * 2, kMaxPause);
   return true;
 }
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "client/admin/topics.h"
-#include "client/consumer/epoch_trail.h"
+#include "client/consumer/position_epochs.h"
 #include "client/consumer/requests.h"
 #include "client/measurements.h"
 
@@ -78,7 +78,7 @@ class Consumer {
     bool is_valid = false;    // the position was compared with the log of `leader`
     bool is_asking = false;   // a request for the position is under way
     bool is_outside = false;  // the last fetch from `leader` was out of range
-    EpochTrail epochs;
+    PositionEpochs epochs;
     std::optional<Time> ahead_since;  // the position's epoch is newer than that of the metadata
     std::optional<Error> failure;     // until a seek
   };

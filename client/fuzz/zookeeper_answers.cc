@@ -22,7 +22,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   switch (data[0] % 5) {
     case 0:
-      (void)read_welcome(bytes);
+      (void)read_connect_response(bytes);
       break;
     case 1:
       (void)read_event(reader);

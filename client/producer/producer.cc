@@ -13,7 +13,7 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 // A coordinator takes a moment to complete the transaction before.
-Patience patience_with_coordinators(const ProducerOptions& options) {
+RetryPolicy coordinator_retry_policy(const ProducerOptions& options) {
   return {.total = options.transactional_id ? options.max_block : options.request_timeout,
           .attempt = options.request_timeout,
           .backoff = {milliseconds(20), std::max(options.retry_backoff, milliseconds(20))},
@@ -43,7 +43,7 @@ Result<std::vector<Leader>, Error> usable_leaders(const std::string& name,
 Producer::Producer(Sender& sender, ProducerOptions options)
     : sender_(sender),
       options_(std::move(options)),
-      coordinators_(sender, patience_with_coordinators(options_)),
+      coordinators_(sender, coordinator_retry_policy(options_)),
       transactions_(coordinator_of(options_)),
       id_(options_.idempotent ? std::nullopt : std::optional(ProducerId())) {}
 

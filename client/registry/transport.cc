@@ -9,7 +9,7 @@
 namespace barnabas::client {
 namespace {
 
-constexpr std::size_t kMostAnswerBytes = std::size_t{32} << 20;
+constexpr std::size_t kMaxAnswerBytes = std::size_t{32} << 20;
 constexpr std::chrono::seconds kRequestTime(10);
 
 // The request without its method, target and body.
@@ -23,7 +23,7 @@ Result<http::ClientRequest, std::string> request_to(std::string url,
   http::ClientRequest request{.url = url,
                               .headers = {{"Content-Type", "application/vnd.schemaregistry.v1+json"}},
                               .timeout = kRequestTime,
-                              .most_body_bytes = kMostAnswerBytes};
+                              .most_body_bytes = kMaxAnswerBytes};
   const std::string user = security::setting_or(
       settings, "basic.auth.user.info",
       security::setting_or(settings, "schema.registry.basic.auth.user.info", parts->userinfo()));

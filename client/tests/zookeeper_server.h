@@ -137,9 +137,9 @@ class TestServer {
       if (seen > transaction_) return;  // as ZooKeeper does: this server may be behind the others
       const bool is_known = session == 0 || sessions_.contains(session);
       if (session == 0) sessions_.insert(session = ++last_session_);
-      JuteWriter welcome;
-      welcome.int32(0).int32(is_known ? timeout : 0).int64(is_known ? session : 0);
-      send(socket, welcome.text(std::string(16, 'p')).flag(false).finish());
+      JuteWriter connect_response;
+      connect_response.int32(0).int32(is_known ? timeout : 0).int64(is_known ? session : 0);
+      send(socket, connect_response.text(std::string(16, 'p')).flag(false).finish());
       if (!is_known) return;
     }
     while (receive(socket, frame)) {

@@ -152,7 +152,7 @@ TEST(ZooKeeperMessages, RejectTextsThatAreCutOff) {
   EXPECT_TRUE(reader.texts().empty());
   EXPECT_TRUE(reader.failed());
   EXPECT_FALSE(read_node(reader));
-  EXPECT_FALSE(read_welcome({}));
+  EXPECT_FALSE(read_connect_response({}));
 }
 
 }  // namespace

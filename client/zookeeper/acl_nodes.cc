@@ -158,9 +158,9 @@ Result<AclNodes, Error> read_acl_nodes(const Nodes& nodes) {
     }
     count += names->size();
     for (const std::string& name : *names) bytes += path.size() + name.size();
-    if (count > kMostAclNodes || bytes > kMostAclBytes)
-      return unexpected(Error{Error::Kind::kMalformed, concat("the ACLs have more than ", kMostAclNodes,
-                                                              " nodes or ", kMostAclBytes, " bytes")});
+    if (count > kMaxAclNodes || bytes > kMaxAclBytes)
+      return unexpected(Error{Error::Kind::kMalformed, concat("the ACLs have more than ", kMaxAclNodes,
+                                                              " nodes or ", kMaxAclBytes, " bytes")});
     for (const std::string& name : *names) open.push_back(concat(path, "/", name));
   }
   return found;

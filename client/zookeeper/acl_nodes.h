@@ -15,8 +15,8 @@ namespace barnabas::client::zookeeper {
 
 using AclNodes = std::map<std::string, std::string>;  // the data by path
 
-inline constexpr std::size_t kMostAclNodes = 20'000;
-inline constexpr std::size_t kMostAclBytes = 32 * 1024 * 1024;  // of all paths and data
+inline constexpr std::size_t kMaxAclNodes = 20'000;
+inline constexpr std::size_t kMaxAclBytes = 32 * 1024 * 1024;  // of all paths and data
 
 // Takes two requests for each node. The error is kMalformed beyond the limits.
 Result<AclNodes, Error> read_acl_nodes(const Nodes& nodes);

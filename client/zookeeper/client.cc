@@ -12,10 +12,11 @@ using network::IoResult;
 namespace {
 
 constexpr std::int32_t kAllPermissions = 31, kReadPermission = 1;
-constexpr std::chrono::milliseconds kShortestTimeout(1'000);
+constexpr std::chrono::milliseconds kMinTimeout(1'000);
 constexpr std::chrono::milliseconds kGraceForClose(500);
 constexpr std::size_t kRefusalsPerServer = 2;
-constexpr std::string_view kWelcomeOfStandIn = "none";  // from docker/scripts/bin/zookeeper-server-start
+constexpr std::string_view kConnectResponseOfStandIn =
+    "none";  // from docker/scripts/bin/zookeeper-server-start
 
 Error not_connected(const std::string& path) {
   return {Error::Kind::kNotConnected, concat(path, ": not connected to ZooKeeper")};
@@ -38,7 +39,7 @@ Client::Client(network::IoThreads& threads, std::shared_ptr<network::EventLoop> 
       arena_(std::make_shared<network::ReceiveArena>(loop_->slabs())),
       next_server_(random_->below(options_.ensemble.servers.size())),
       timeout_(options_.session_timeout),
-      input_(*arena_, std::make_shared<network::MemoryBudget>(0), kLongestFrame,
+      input_(*arena_, std::make_shared<network::MemoryBudget>(0), kMaxFrame,
              network::FrameBuffer::Peer::kServer) {}
 
 std::string Client::full_path(const std::string& path) const {
@@ -173,7 +174,7 @@ void Client::connect() {
   network::OutgoingOptions to;
   to.host = host_ = server.host;
   to.port = server.port;
-  to.timeout = std::max(options_.session_timeout / 3, kShortestTimeout);
+  to.timeout = std::max(options_.session_timeout / 3, kMinTimeout);
   to.check = [self = shared_from_this()](const network::SocketAddress&) {
     if (self->state_ == State::kConnecting && self->options_.on_resolved) self->options_.on_resolved();
     return std::string();
@@ -201,19 +202,19 @@ void Client::connected(network::UniqueSocket socket) {
 }
 
 void Client::greeted(ByteView frame) {
-  if (as_text(frame) == kWelcomeOfStandIn) return lose(std::string(kOnlyProbes));
+  if (as_text(frame) == kConnectResponseOfStandIn) return lose(std::string(kOnlyProbes));
   if (as_text(frame) == "busy") return lose(std::string(kHasOtherClient));
-  const auto welcome = read_welcome(frame);
-  if (!welcome) return lose("the first answer is not of ZooKeeper's protocol");
+  const auto connect_response = read_connect_response(frame);
+  if (!connect_response) return lose("the first answer is not of ZooKeeper's protocol");
   refusals_ = 0;
   is_new_session_ |= session_.id == 0;
-  if (welcome->timeout_ms <= 0) {
+  if (connect_response->timeout_ms <= 0) {
     forget_session();
     failures_ = 0;
     return lose("the session has expired");
   }
-  timeout_ = std::max(std::chrono::milliseconds(welcome->timeout_ms), kShortestTimeout);
-  session_ = welcome->session;
+  timeout_ = std::max(std::chrono::milliseconds(connect_response->timeout_ms), kMinTimeout);
+  session_ = connect_response->session;
   if (options_.access.security.begin_login) return begin_login();
   become_ready();
 }

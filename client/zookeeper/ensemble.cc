@@ -7,7 +7,7 @@ namespace barnabas::client::zookeeper {
 namespace {
 
 constexpr std::uint16_t kUsualPort = 2181;
-constexpr std::size_t kMostServers = 100;
+constexpr std::size_t kMaxServers = 100;
 
 }  // namespace
 
@@ -36,7 +36,7 @@ Result<Ensemble, std::string> parse_ensemble(std::string_view text) {
     ensemble.servers.push_back({server->host, server->port});
   }
   if (ensemble.servers.empty()) return unexpected(std::string("It names no server"));
-  if (ensemble.servers.size() > kMostServers) return unexpected(std::string("It names too many servers"));
+  if (ensemble.servers.size() > kMaxServers) return unexpected(std::string("It names too many servers"));
   return ensemble;
 }
 

@@ -34,15 +34,15 @@ Buffer connect_request(const Session& session, std::int64_t last_transaction, st
   return writer.finish();
 }
 
-std::optional<Welcome> read_welcome(ByteView frame) {
+std::optional<ConnectResponse> read_connect_response(ByteView frame) {
   JuteReader reader(frame);
   reader.int32();
-  Welcome welcome;
-  welcome.timeout_ms = reader.int32();
-  welcome.session.id = reader.int64();
-  welcome.session.password = reader.text();
+  ConnectResponse connect_response;
+  connect_response.timeout_ms = reader.int32();
+  connect_response.session.id = reader.int64();
+  connect_response.session.password = reader.text();
   if (reader.failed()) return std::nullopt;
-  return welcome;
+  return connect_response;
 }
 
 std::optional<AnswerHeader> read_answer_header(JuteReader& reader) {

@@ -14,8 +14,8 @@
 namespace barnabas::client::zookeeper {
 
 // A server refuses requests of more than a megabyte (jute.maxbuffer). Its answers may be a little longer.
-inline constexpr std::int32_t kLongestFrame = 4 << 20;
-inline constexpr std::size_t kLongestData = 900'000;
+inline constexpr std::int32_t kMaxFrame = 4 << 20;
+inline constexpr std::size_t kMaxData = 900'000;
 
 enum class Operation : std::int32_t {
   kCreate = 1,
@@ -53,7 +53,7 @@ struct Session {
   std::string password = std::string(16, '\0');
 };
 
-struct Welcome {
+struct ConnectResponse {
   std::int32_t timeout_ms = 0;  // 0 or less: the session has expired
   Session session;
 };
@@ -74,7 +74,7 @@ struct Node {
 };
 
 Buffer connect_request(const Session& session, std::int64_t last_transaction, std::int32_t timeout_ms);
-std::optional<Welcome> read_welcome(ByteView frame);
+std::optional<ConnectResponse> read_connect_response(ByteView frame);
 
 std::optional<AnswerHeader> read_answer_header(JuteReader& reader);
 // The path of a node that has changed, from an event.

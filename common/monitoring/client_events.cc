@@ -38,10 +38,10 @@ ClientEvent::About ClientEvent::about() const {
 }
 
 void ClientEvents::add(ClientEvent event) {
-  if (event.subject.size() > kTextBytesMax) return;
+  if (event.subject.size() > kMaxTextBytes) return;
   for (std::string* text : {&event.client_id, &event.detail, &event.topic}) {
-    if (text->size() <= kTextBytesMax) continue;
-    text->resize(kTextBytesMax);
+    if (text->size() <= kMaxTextBytes) continue;
+    text->resize(kMaxTextBytes);
     text->shrink_to_fit();
   }
   if (event.host.starts_with('/')) event.host.erase(0, 1);  // as groups store it

@@ -66,7 +66,7 @@ struct ClientEvent {
 // count as one kind. Thread-safe.
 class ClientEvents {
  public:
-  static constexpr std::size_t kTextBytesMax = 255;
+  static constexpr std::size_t kMaxTextBytes = 255;
   // After such a pause, a repeated event begins a new count.
   static constexpr std::int64_t kRecentMs = 15 * 60'000;
 

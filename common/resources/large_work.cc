@@ -15,7 +15,7 @@ thread_local LargeWork* work_of_thread = nullptr;
 std::atomic<int> large_tasks_of_process = 0;
 
 constexpr std::uint32_t kNotesPerClock = 8;
-constexpr std::size_t kLeastCountedGrowth = 4096;
+constexpr std::size_t kMinCountedGrowth = 4096;
 
 // True about every 4 ms. This clock needs no system call, unlike that of the processor.
 bool has_ticked() {
@@ -70,7 +70,7 @@ bool LargeWork::note(std::size_t bytes) {
 LargeWork::Kind LargeWork::kind_with(std::size_t bytes) {
   const Limits& limits = turns_.limits_;
   if (kind_ == Kind::kLarge || bytes > limits.small_bytes) return Kind::kLarge;
-  if (bytes >= small_bytes_ + kLeastCountedGrowth) {
+  if (bytes >= small_bytes_ + kMinCountedGrowth) {
     if (bytes > limits.small_bytes / 16 &&
         limits.all_small.is_spent(static_cast<std::int64_t>(turns_.small_bytes_ - small_bytes_)))
       return Kind::kLarge;

@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view kProviders = "config.providers";
 constexpr std::string_view kPackage = "org.apache.kafka.common.config.provider.";
 // The same limit as for a properties file.
-constexpr std::size_t kMostValueBytes = 1 << 20;
+constexpr std::size_t kMaxValueBytes = 1 << 20;
 
 std::string normalized(std::string_view path) {
   std::string text = std::filesystem::path(path).lexically_normal().string();
@@ -178,7 +178,7 @@ ConfigProviders::Value ConfigProviders::expand(std::string_view text, bool neste
     } else {
       return unexpected(concat(reference->whole, ", but ", found.error()));
     }
-    if (value.size() > kMostValueBytes) return unexpected("more than 1 MiB of text, the limit for a value");
+    if (value.size() > kMaxValueBytes) return unexpected("more than 1 MiB of text, the limit for a value");
   }
   value += text;
   return value;

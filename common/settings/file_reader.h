@@ -9,7 +9,7 @@
 
 namespace barnabas {
 
-inline constexpr std::size_t kMostSettingsBytes = 1 << 20;
+inline constexpr std::size_t kMaxSettingsBytes = 1 << 20;
 
 enum class FileKind : std::uint8_t {
   kAny,      // also a pipe, as in `barnabas server <(make-settings)`
@@ -19,10 +19,10 @@ enum class FileKind : std::uint8_t {
 // Returns the bytes of a file of up to `most_bytes`, a multiple of 1 MiB. The error is a sentence that names
 // the path.
 Result<std::string, std::string> read_file_bytes(const std::string& path, FileKind kind = FileKind::kAny,
-                                                 std::size_t most_bytes = kMostSettingsBytes);
+                                                 std::size_t most_bytes = kMaxSettingsBytes);
 // Returns the file's text in UTF-8; see text_of_file().
 Result<std::string, std::string> read_file_text(const std::string& path, FileKind kind = FileKind::kAny,
-                                                std::size_t most_bytes = kMostSettingsBytes);
+                                                std::size_t most_bytes = kMaxSettingsBytes);
 
 // False only if it is certain that nothing has this path.
 bool path_exists(const std::string& path);

@@ -302,8 +302,8 @@ const std::vector<const Option*>& OptionRegistry::all(OptionScope scope) const {
 }
 
 std::optional<std::string_view> OptionRegistry::closest(OptionScope scope, std::string_view name) const {
-  constexpr std::size_t kLongestName = 256;  // edit_distance takes quadratic time
-  if (name.size() > kLongestName) return std::nullopt;
+  constexpr std::size_t kMaxName = 256;  // edit_distance takes quadratic time
+  if (name.size() > kMaxName) return std::nullopt;
   const std::string wanted = lower_case(name);
   std::size_t best = std::max<std::size_t>(2, name.size() / 4) + 1;
   std::optional<std::string_view> closest;

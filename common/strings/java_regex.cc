@@ -13,10 +13,10 @@
 namespace barnabas {
 namespace {
 
-constexpr std::uint32_t kMostSteps = 1'000'000;
-constexpr std::uint32_t kMostHeapKib = 8 * 1024;
-constexpr std::uint64_t kMostUnwatchedBytes = 50'000'000;  // that a search may pass over
-constexpr std::chrono::seconds kMostWatchedTime(1);        // of the processor
+constexpr std::uint32_t kMaxSteps = 1'000'000;
+constexpr std::uint32_t kMaxHeapKib = 8 * 1024;
+constexpr std::uint64_t kMaxUnwatchedBytes = 50'000'000;  // that a search may pass over
+constexpr std::chrono::seconds kMaxWatchedTime(1);        // of the processor
 
 // Frees a compiled pattern, and keeps its text until then.
 struct CodeOwner {
@@ -56,23 +56,23 @@ class Search {
         found_(pcre2_match_data_create_from_pattern(&code_, nullptr), pcre2_match_data_free),
         limits_(pcre2_match_context_create(nullptr), pcre2_match_context_free) {
     pcre2_set_callout(limits_.get(), watch, this);
-    pcre2_set_heap_limit(limits_.get(), kMostHeapKib);
+    pcre2_set_heap_limit(limits_.get(), kMaxHeapKib);
   }
 
   Result<bool, std::string> find(std::size_t from, std::uint32_t options) {
     const auto run = [&](const pcre2_code& code, std::uint64_t steps) {
       pcre2_set_match_limit(limits_.get(),
-                            static_cast<std::uint32_t>(std::min<std::uint64_t>(steps, kMostSteps)));
+                            static_cast<std::uint32_t>(std::min<std::uint64_t>(steps, kMaxSteps)));
       return pcre2_match(&code, units_of(text_), text_.size(), from, options, found_.get(), limits_.get());
     };
     std::uint32_t own = 0;
     pcre2_pattern_info(&code_, PCRE2_INFO_ALLOPTIONS, &own);
     const std::uint64_t starts = ((own | options) & PCRE2_ANCHORED) != 0 ? 1 : text_.size() + 1;
-    const std::uint64_t quick_steps = kMostUnwatchedBytes / (text_.size() + 32);
+    const std::uint64_t quick_steps = kMaxUnwatchedBytes / (text_.size() + 32);
     const std::uint64_t steps = quick_steps / starts;
     int outcome = steps == 0 || watched_ ? PCRE2_ERROR_MATCHLIMIT : run(code_, steps);
-    if (outcome == PCRE2_ERROR_MATCHLIMIT && steps < kMostSteps && prepare_watching())
-      outcome = run(*watched_, watches_items_ ? kMostSteps : quick_steps);
+    if (outcome == PCRE2_ERROR_MATCHLIMIT && steps < kMaxSteps && prepare_watching())
+      outcome = run(*watched_, watches_items_ ? kMaxSteps : quick_steps);
     if (outcome == PCRE2_ERROR_CALLOUT) return unexpected(std::string("time limit exceeded"));
     if (outcome < 0 && outcome != PCRE2_ERROR_NOMATCH) return unexpected(pcre_message(outcome));
     return outcome >= 0;
@@ -119,7 +119,7 @@ class Search {
   static int watch(pcre2_callout_block*, void* data) {
     Search& search = *static_cast<Search*>(data);
     const bool is_late = (!search.watches_items_ || ++search.items_ % 256 == 0) &&
-                         thread_cpu_time() - search.began_ > kMostWatchedTime;
+                         thread_cpu_time() - search.began_ > kMaxWatchedTime;
     return is_late || !LargeWork::note(0) ? PCRE2_ERROR_CALLOUT : 0;
   }
 

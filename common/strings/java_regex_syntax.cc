@@ -11,7 +11,7 @@
 namespace barnabas {
 namespace {
 
-constexpr int kDeepestClass = 30;
+constexpr int kMaxClassDepth = 30;
 
 // Java's names in \p{...}, and what stands for them in a class of PCRE2.
 constexpr std::pair<std::string_view, std::string_view> kNamedClasses[] = {
@@ -159,7 +159,7 @@ class Translation {
 
   // After "[". Returns an expression that matches one character.
   std::string character_class(int depth) {
-    if (depth > kDeepestClass) return fail("character classes are nested too deeply");
+    if (depth > kMaxClassDepth) return fail("character classes are nested too deeply");
     const bool is_negated = take("^");
     std::string conditions, last = class_union(depth, true);
     while (take("&&")) {

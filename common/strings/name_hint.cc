@@ -8,9 +8,9 @@
 namespace barnabas {
 namespace {
 
-constexpr std::size_t kLongestHintedName = 64;  // computing the distance takes quadratic time
-constexpr std::size_t kShortestPart = 3;        // shorter names do not count as parts of others
-constexpr std::size_t kNone = kLongestHintedName;
+constexpr std::size_t kMaxHintedName = 64;  // computing the distance takes quadratic time
+constexpr std::size_t kMinPart = 3;         // shorter names do not count as parts of others
+constexpr std::size_t kNone = kMaxHintedName;
 
 // Treats "topicName", "topic-name" and "topic_name" as equal.
 std::string plain(std::string_view name) {
@@ -32,7 +32,7 @@ std::size_t difference(std::string_view wanted, std::string_view name) {
   const std::string& shorter = left.size() < right.size() ? left : right;
   const std::string& longer = left.size() < right.size() ? right : left;
   if (changes <= std::max<std::size_t>(1, left.size() / 4)) return changes;
-  const bool is_part = shorter.size() >= kShortestPart && longer.find(shorter) != std::string::npos;
+  const bool is_part = shorter.size() >= kMinPart && longer.find(shorter) != std::string::npos;
   return is_part ? changes : kNone;
 }
 
@@ -43,7 +43,7 @@ std::string name_hint(std::string_view unknown, std::span<const std::string_view
   std::string_view nearest;
   std::size_t best = kNone;
   for (const std::string_view name : known) {
-    const std::size_t now = unknown.size() > kLongestHintedName ? kNone : difference(unknown, name);
+    const std::size_t now = unknown.size() > kMaxHintedName ? kNone : difference(unknown, name);
     if (now < best) {
       best = now;
       nearest = name;

@@ -30,7 +30,7 @@ TEST(ClientEvents, AFloodOfOneKindIsBoundedAndDisplacesNoOther) {
   const auto all = events_in(events);
   ASSERT_EQ(all.size(), 5u);
   EXPECT_EQ(all.front().subject, "ordres");
-  EXPECT_EQ(all.back().client_id.size(), ClientEvents::kTextBytesMax);
+  EXPECT_EQ(all.back().client_id.size(), ClientEvents::kMaxTextBytes);
 }
 
 TEST(ClientEvents, CausesOfRebalancesKeepTheirOrderAndTheirRepeats) {

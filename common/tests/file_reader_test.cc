@@ -10,8 +10,8 @@ namespace {
 
 TEST(FileReader, ReadsUpToItsLimit) {
   const std::string path = ::testing::TempDir() + "file-reader-limit";
-  std::ofstream(path) << std::string(kMostSettingsBytes, 'x');
-  EXPECT_EQ(read_file_bytes(path).value().size(), kMostSettingsBytes);
+  std::ofstream(path) << std::string(kMaxSettingsBytes, 'x');
+  EXPECT_EQ(read_file_bytes(path).value().size(), kMaxSettingsBytes);
   const std::string stamp = file_stamp(path);
   std::ofstream(path, std::ios::app) << 'x';
   EXPECT_EQ(read_file_bytes(path).error(), path + " is larger than 1 MiB, the limit for such files");

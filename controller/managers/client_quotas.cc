@@ -19,13 +19,13 @@ struct QuotaKey {
   double max;             // of the type that the brokers use; 0: any value
   std::string_view type;  // in error messages
 };
-constexpr double kLongMax = 9223372036854775807.0;
-constexpr double kIntMax = std::numeric_limits<std::int32_t>::max();
-constexpr QuotaKey kClientKeys[] = {{"producer_byte_rate", kLongMax, "a LONG"},
-                                    {"consumer_byte_rate", kLongMax, "a LONG"},
+constexpr double kMaxLong = 9223372036854775807.0;
+constexpr double kMaxInt = std::numeric_limits<std::int32_t>::max();
+constexpr QuotaKey kClientKeys[] = {{"producer_byte_rate", kMaxLong, "a LONG"},
+                                    {"consumer_byte_rate", kMaxLong, "a LONG"},
                                     {"request_percentage", 0, ""},
                                     {"controller_mutation_rate", 0, ""}};
-constexpr QuotaKey kAddressKeys[] = {{"connection_creation_rate", kIntMax, "an INT"}};
+constexpr QuotaKey kAddressKeys[] = {{"connection_creation_rate", kMaxInt, "an INT"}};
 // Values may come from a text, so that whole numbers are not exact.
 constexpr double kRoundingError = 1e-6;
 

@@ -50,11 +50,11 @@ protocol::ConfigRecord config_record(const ConfigResource& resource, const std::
 }  // namespace
 
 ApiError check_value_size(std::string_view value) {
-  constexpr std::size_t kLongestValue = INT16_MAX;
-  if (value.size() <= kLongestValue) return {};
+  constexpr std::size_t kMaxValue = INT16_MAX;
+  if (value.size() <= kMaxValue) return {};
   return {ErrorCode::kInvalidConfig,
           concat("The configuration value cannot be added because it exceeds the maximum value size of ",
-                 kLongestValue, " bytes.")};
+                 kMaxValue, " bytes.")};
 }
 
 ApiError ConfigManager::check_resource(const MetadataImage& image, const ConfigResource& resource) const {

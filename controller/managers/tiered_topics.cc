@@ -6,7 +6,7 @@
 namespace barnabas::controller {
 namespace {
 
-constexpr std::int32_t kHighestRestoredEpoch = 1'000'000'000;
+constexpr std::int32_t kMaxRestoredEpoch = 1'000'000'000;
 
 bool is_switched_on(const ConfigMap& configs, std::string_view key) {
   const auto found = configs.find(key);
@@ -25,7 +25,7 @@ ApiResult<std::optional<RestoredTopic>> restored_topic(const MetadataImage& imag
   const std::vector<std::string> parts = split(found->second, ':');
   const auto id = parts.size() == 2 ? Uuid::parse(parts[0]) : std::nullopt;
   const std::int32_t epoch = id ? parse_number<std::int32_t>(parts[1]).value_or(0) : 0;
-  if (epoch < 1 || epoch > kHighestRestoredEpoch || *id <= Uuid::reserved(UINT8_MAX) || image.topic(*id) ||
+  if (epoch < 1 || epoch > kMaxRestoredEpoch || *id <= Uuid::reserved(UINT8_MAX) || image.topic(*id) ||
       !is_tiered(configs))
     return unexpected(
         ApiError(protocol::ErrorCode::kInvalidConfig,

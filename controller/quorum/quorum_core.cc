@@ -17,7 +17,7 @@ constexpr std::int64_t kCaughtUpWithinMs = 3'600'000;  // of an observer that be
 // refused.
 constexpr std::int64_t kStartMs = 30;
 constexpr std::int64_t kAskAgainMs = 50;
-constexpr std::int64_t kBackoffMinMs = 20;
+constexpr std::int64_t kMinBackoffMs = 20;
 constexpr std::int64_t kSuccessionMs = 100;  // between the successors of a leader that stops
 // After a split vote, until the next election of the better candidate, and of the other one.
 constexpr std::int64_t kSplitAheadMs = 50;
@@ -207,7 +207,7 @@ QuorumActions QuorumCore::vote_answered(std::int32_t voter, const VoteRequest& r
   } else if (refused_by_.size() > voters_.size() - voters_.majority() &&
              !(is_arbitrated() && ask_arbiter_ms_)) {
     // Another leader is alive, or another candidate is ahead.
-    campaign_after(role_ == Role::kFollower ? times_.fetch_ms : kBackoffMinMs + random_ms(times_.backoff_ms));
+    campaign_after(role_ == Role::kFollower ? times_.fetch_ms : kMinBackoffMs + random_ms(times_.backoff_ms));
   }
   return actions;
 }

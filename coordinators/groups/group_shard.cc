@@ -12,7 +12,7 @@ namespace {
 const Logger group_shard_logger("broker.groups.GroupShard");
 
 // Enough for most heartbeats: the records of a member, of epochs, and of the targets in a small group.
-constexpr std::size_t kMostKeptRecords = 32;
+constexpr std::size_t kMaxKeptRecords = 32;
 
 }  // namespace
 
@@ -240,7 +240,7 @@ void GroupShard::consumer_heartbeat(consumer::HeartbeatCommand&& command,
   }
   const bool upgrades = classic != nullptr && !classic->in(GroupState::kEmpty);
   consumer::Records& records = heartbeat_records_;
-  if (records.capacity() > kMostKeptRecords) records = consumer::Records();
+  if (records.capacity() > kMaxKeptRecords) records = consumer::Records();
   records.clear();
   consumer::HeartbeatReply reply = upgrades ? consumers_.upgrade(command, *classic, now, records)
                                             : consumers_.heartbeat(command, now, records);

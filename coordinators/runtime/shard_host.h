@@ -91,10 +91,10 @@ class ShardHost : public std::enable_shared_from_this<ShardHost<C>> {
   // committed, so that no client sees state that a broker failure could still undo. Calls either the answers
   // or `failed`.
   void read(Query query, Failed failed);
-  // Like read, but waits only for kPatience. Then `query` runs again, on a core that has replayed just the
+  // Like read, but waits only for kCommitWait. Then `query` runs again, on a core that has replayed just the
   // committed records, and only these answers are called.
   void show(Query query, Failed failed);
-  static constexpr std::chrono::milliseconds kPatience{200};
+  static constexpr std::chrono::milliseconds kCommitWait{200};
   // Runs all due deadlines now instead of from the timer, so that the next operation does not see a session
   // that has already timed out.
   void catch_up();

@@ -19,7 +19,7 @@ inline const Logger host_logger("broker.coordination.ShardHost");
 inline constexpr std::size_t kBatchBytes = 256 * 1024;
 
 // Highest vector capacity, in records, that is reused for the next write; records are large.
-inline constexpr std::size_t kMostRoom = 32;
+inline constexpr std::size_t kMaxRoom = 32;
 
 // Replays a log into a new core, which no other thread can access yet.
 template <class C>
@@ -252,7 +252,7 @@ void ShardHost<C>::write(Write<Record> write, Outbox& outbox) {
     from = to;
     marker = false;
   }
-  if (write.records.capacity() <= host_detail::kMostRoom) {
+  if (write.records.capacity() <= host_detail::kMaxRoom) {
     write.records.clear();
     room_ = std::move(write.records);
   }

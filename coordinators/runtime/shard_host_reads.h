@@ -69,7 +69,7 @@ void ShardHost<C>::answer_from(C& core, Read& read, Outbox& outbox) const {
 template <Core C>
 void ShardHost<C>::watch_late_reads() {
   if (late_.empty() || std::exchange(watches_late_, true)) return;
-  environment_.scheduler.after(kPatience, [weak = this->weak_from_this(), &pool = environment_.scheduler] {
+  environment_.scheduler.after(kCommitWait, [weak = this->weak_from_this(), &pool = environment_.scheduler] {
     pool.run_blocking(work::kDiskReads, [weak] {
       if (const auto self = weak.lock()) self->serve_late_reads();
     });
@@ -86,7 +86,7 @@ void ShardHost<C>::serve_late_reads() {
     const MutexLock lock(mutex_);
     std::erase_if(late_, [](const ReadPtr& read) { return !read->failed; });
     if (late_.empty() ||
-        environment_.clock.monotonic_ms() - late_.front()->since_ms < kPatience.count() / 2) {
+        environment_.clock.monotonic_ms() - late_.front()->since_ms < kCommitWait.count() / 2) {
       watches_late_ = false;
       return watch_late_reads();
     }

@@ -12,7 +12,7 @@ using protocol::ErrorCode;
 // Pauses of 10, 20, 40 ... 500 ms, about five seconds in total.
 constexpr int kAttempts = 15;
 constexpr std::int64_t kFirstPauseMs = 10;
-constexpr std::int64_t kLongestPauseMs = 500;
+constexpr std::int64_t kMaxPauseMs = 500;
 
 ErrorCode error_of(const StateResult& answer) {
   return answer.error;
@@ -29,7 +29,7 @@ bool passes_by_itself(ErrorCode error) {
 }
 
 std::chrono::milliseconds pause_after(int attempts) {
-  return std::chrono::milliseconds(std::min(kFirstPauseMs << (attempts - 1), kLongestPauseMs));
+  return std::chrono::milliseconds(std::min(kFirstPauseMs << (attempts - 1), kMaxPauseMs));
 }
 
 }  // namespace

@@ -488,8 +488,8 @@ void TransactionShard::time_out(const std::string& transactional_id, ProducerIde
 
 namespace {
 
-constexpr std::int64_t kRetryMinMs = 20;
-constexpr std::int64_t kRetryMaxMs = 1'000;
+constexpr std::int64_t kMinRetryMs = 20;
+constexpr std::int64_t kMaxRetryMs = 1'000;
 constexpr std::int32_t kAttemptsBetweenWarnings = 60;
 
 // Whether the partition needs no further marker after this result.
@@ -606,7 +606,7 @@ void TransactionShard::confirm(const std::string& transactional_id, Effects& eff
 
 void TransactionShard::finish_later(const std::string& transactional_id, Transaction& transaction,
                                     Instant now) {
-  const std::int64_t delay_ms = std::min(kRetryMinMs << std::min(transaction.attempts, 6), kRetryMaxMs);
+  const std::int64_t delay_ms = std::min(kMinRetryMs << std::min(transaction.attempts, 6), kMaxRetryMs);
   ++transaction.attempts;
   deadlines_.set(transaction.deadline, now.mono_ms + delay_ms,
                  {.kind = DeadlineKind::kFinish, .transactional_id = transactional_id});

@@ -12,11 +12,11 @@
 namespace barnabas::dispatch {
 namespace {
 
-constexpr std::int16_t kErrorCodesMax = 200;  // beyond Kafka's last code
-constexpr std::int64_t kMillisecondsMax = 3'600'000;
+constexpr std::int16_t kMaxErrorCodes = 200;  // beyond Kafka's last code
+constexpr std::int64_t kMaxMilliseconds = 3'600'000;
 
 std::optional<std::int16_t> error_by_name(std::string_view name) {
-  for (std::int16_t code = -1; code < kErrorCodesMax; ++code) {
+  for (std::int16_t code = -1; code < kMaxErrorCodes; ++code) {
     // Unknown codes have the name of the first one.
     if (protocol::wire(protocol::error_from_wire(code)) == code &&
         protocol::error_name(protocol::error_from_wire(code)) == name)
@@ -28,8 +28,8 @@ std::optional<std::int16_t> error_by_name(std::string_view name) {
 // Reads the value of `key`. Returns an error or an empty string.
 std::string read_milliseconds(std::string_view key, std::string_view value, std::chrono::milliseconds& into) {
   const auto ms = parse_number<std::int64_t>(value);
-  if (!ms || *ms < 1 || *ms > kMillisecondsMax)
-    return concat(key, " needs milliseconds from 1 to ", kMillisecondsMax);
+  if (!ms || *ms < 1 || *ms > kMaxMilliseconds)
+    return concat(key, " needs milliseconds from 1 to ", kMaxMilliseconds);
   into = std::chrono::milliseconds(*ms);
   return {};
 }

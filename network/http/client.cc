@@ -25,7 +25,7 @@ Result<Response, std::string> fetch(ClientRequest request) {
     const bool keeps_method = status == 307 || status == 308;
     if (location.empty() || !(keeps_method || (status >= 301 && status <= 303)))
       return Response{status, std::move(reply->body)};
-    if (redirects == kMostRedirects) return failure("it redirects more than ", kMostRedirects, " times");
+    if (redirects == kMaxRedirects) return failure("it redirects more than ", kMaxRedirects, " times");
     auto next = address_of(location, &*url);
     if (!next) return failure("it redirects, but ", next.error());
     if (is_secure(*url) && !is_secure(*next)) return failure("it redirects to an address without TLS");

@@ -15,8 +15,8 @@
 
 namespace barnabas::http {
 
-inline constexpr std::size_t kMostHeaderBytes = std::size_t{384} * 1024;  // as in Java
-inline constexpr int kMostRedirects = 20;
+inline constexpr std::size_t kMaxHeaderBytes = std::size_t{384} * 1024;  // as in Java
+inline constexpr int kMaxRedirects = 20;
 
 struct ClientRequest {
   std::string url;  // http: or https:. A user and password in it are left out.

@@ -19,7 +19,7 @@ namespace {
 namespace wire = boost::beast::http;
 
 constexpr std::int64_t kBodyPieceBytes = 128 << 10;
-constexpr std::chrono::seconds kMostIdleTime(15);  // routers forget idle connections without a notice
+constexpr std::chrono::seconds kMaxIdleTime(15);  // routers forget idle connections without a notice
 
 std::string explain(const boost::system::error_code& error, const ClientRequest& request) {
   if (error == wire::error::end_of_stream) return "it has closed the connection without a response";
@@ -27,7 +27,7 @@ std::string explain(const boost::system::error_code& error, const ClientRequest&
   if (error == wire::error::body_limit || error == wire::error::buffer_overflow)
     return concat("the response has more than ", request.most_body_bytes, " bytes");
   if (error == wire::error::header_limit)
-    return concat("the headers of the response have more than ", kMostHeaderBytes, " bytes");
+    return concat("the headers of the response have more than ", kMaxHeaderBytes, " bytes");
   return concat("the response is malformed: ", error.message());
 }
 
@@ -97,7 +97,7 @@ class ClientExchange {
 
   void read_response() {
     Parser parser;
-    parser.header_limit(kMostHeaderBytes);
+    parser.header_limit(kMaxHeaderBytes);
     parser.body_limit(std::numeric_limits<std::uint64_t>::max());
     buffer_.reserve(8192);  // Beast reads as much as the buffer holds
     wire::read_header(stream_, buffer_, parser, error_);
@@ -150,7 +150,7 @@ class ClientExchange {
   BlockingStream& stream_;
   const ClientRequest& request_;
   const Transfer& transfer_;
-  boost::beast::flat_buffer buffer_{2 * kMostHeaderBytes};
+  boost::beast::flat_buffer buffer_{2 * kMaxHeaderBytes};
   boost::system::error_code error_;
   Reply reply_;
   bool is_reusable_ = false;
@@ -194,7 +194,7 @@ Result<Reply, std::string> ConnectionPool::send(const ClientRequest& request, co
 }
 
 std::unique_ptr<BlockingStream> ConnectionPool::take(const std::string& origin) {
-  const auto oldest = std::chrono::steady_clock::now() - kMostIdleTime;
+  const auto oldest = std::chrono::steady_clock::now() - kMaxIdleTime;
   const MutexLock lock(mutex_);
   std::erase_if(idle_, [oldest](const Idle& one) { return one.since < oldest || !one.stream->is_quiet(); });
   const auto found = std::ranges::find(idle_, origin, &Idle::origin);

@@ -14,7 +14,7 @@
 
 namespace barnabas::network {
 namespace {
-constexpr std::chrono::seconds kPatience(10);
+constexpr std::chrono::seconds kTestTimeout(10);
 }
 
 std::string framed(std::string_view body) {
@@ -24,9 +24,9 @@ std::string framed(std::string_view body) {
 }
 
 TestClient::TestClient() : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-  const timeval patience{std::chrono::seconds(kPatience).count(), 0};
-  ::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-  ::setsockopt(socket_, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+  const timeval timeout{std::chrono::seconds(kTestTimeout).count(), 0};
+  ::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+  ::setsockopt(socket_, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
 }
 
 TestClient::TestClient(std::uint16_t port, const char* address) : TestClient() {
@@ -150,7 +150,7 @@ std::string TestHandler::last_reason() const {
 }
 
 bool TestHandler::wait_until(const std::function<bool()>& condition) const {
-  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  const auto deadline = std::chrono::steady_clock::now() + kTestTimeout;
   while (std::chrono::steady_clock::now() < deadline) {
     if (condition()) return true;
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
@@ -166,7 +166,7 @@ void SlotBox::put(ResponseSlot slot) {
 
 ResponseSlot SlotBox::take() {
   std::unique_lock lock(mutex_);
-  EXPECT_TRUE(arrived_.wait_for(lock, kPatience, [this] { return !slots_.empty(); }));
+  EXPECT_TRUE(arrived_.wait_for(lock, kTestTimeout, [this] { return !slots_.empty(); }));
   if (slots_.empty()) return {};
   ResponseSlot slot = std::move(slots_.front());
   slots_.erase(slots_.begin());
@@ -216,7 +216,7 @@ std::vector<std::string> LogCapture::lines_with(std::string_view text) const {
 }
 
 bool LogCapture::wait_for(std::string_view text) const {
-  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  const auto deadline = std::chrono::steady_clock::now() + kTestTimeout;
   while (lines_with(text).empty()) {
     if (std::chrono::steady_clock::now() > deadline) return false;
     std::this_thread::sleep_for(std::chrono::milliseconds(1));

@@ -108,11 +108,11 @@ class S3Store final : public storage::ObjectStore {
   }
 
   Outcome<void> list(const std::string& folder, FunctionRef<void(const std::string&)> visit) override {
-    constexpr std::size_t kMostPages = 1'000'000;
+    constexpr std::size_t kMaxPages = 1'000'000;
     const std::string wanted = prefix_ + folder, pattern = folder + "*";
     aws::RequestToSign request{.path = bucket_.path.empty() ? "/" : bucket_.path,
                                .query = {{"list-type", "2"}, {"prefix", wanted}}};
-    for (std::set<std::size_t> tokens; tokens.size() < kMostPages;) {
+    for (std::set<std::size_t> tokens; tokens.size() < kMaxPages;) {
       const Answer reply = ask(request);
       if (!reply || reply->status != 200) return failure("list", pattern, explain(reply));
       std::string_view rest = reply->body;

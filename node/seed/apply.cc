@@ -29,7 +29,7 @@ using Step = Outcome<void>;
 
 const Logger seed_logger("apps.Seed");
 
-constexpr std::chrono::seconds kLongestWait{30};
+constexpr std::chrono::seconds kMaxWait{30};
 
 Step create_or_extend(Requester& requester, const services::NewTopic& topic) {
   const auto found = services::cluster::find_topics(requester, {topic.name});
@@ -106,7 +106,7 @@ std::optional<TopicPartition> offline_partition(client::Sender& cluster, const S
   for (const SeedGroup& group : seed.groups)
     for (const auto& [name, starts] : group.topics) names.push_back(name);
   if (!seed.groups.empty()) names.emplace_back(services::cluster::kGroupsTopic);
-  Requester requester(cluster, kLongestWait);
+  Requester requester(cluster, kMaxWait);
   const auto found = services::cluster::find_topics(requester, names);
   return found ? services::cluster::first_offline(*found) : std::nullopt;
 }
@@ -125,10 +125,10 @@ Result<void, std::string> apply_seed(const Seed& seed, client::Sender& cluster, 
   };
   const auto repeat = [&](const std::function<Step(Requester&)>& attempt) {
     for (std::optional<Requester> since_failure;;) {
-      Requester requester(cluster, kLongestWait);
+      Requester requester(cluster, kMaxWait);
       Step done = attempt(requester);
       if (done || !may_pass(done.error())) return done;
-      if (!since_failure) since_failure.emplace(cluster, kLongestWait);
+      if (!since_failure) since_failure.emplace(cluster, kMaxWait);
       if (!since_failure->pause()) return done;
     }
   };
@@ -142,11 +142,11 @@ Result<void, std::string> apply_seed(const Seed& seed, client::Sender& cluster, 
     return {};
   }
   client::FromRegistry<std::vector<SeedTopic>> encoded;
-  for (Requester patience(cluster, kLongestWait); !seed.schemas.empty();) {
+  for (Requester retries(cluster, kMaxWait); !seed.schemas.empty();) {
     encoded = apply_seed_schemas(seed, *registry);
     if (encoded) break;
     if (!encoded.error().may_pass()) return unexpected("seed: " + encoded.error().message);
-    if (patience.pause()) continue;
+    if (retries.pause()) continue;
     seed_logger.warn("The seed's schemas, records and offsets are not applied at this start: ",
                      encoded.error().message);
     return {};

@@ -18,8 +18,8 @@
 namespace barnabas::node {
 namespace {
 
-constexpr std::size_t kMostSeedBytes = std::size_t{64} << 20;
-constexpr int kMostValueLevels = 500;
+constexpr std::size_t kMaxSeedBytes = std::size_t{64} << 20;
+constexpr int kMaxValueLevels = 500;
 
 // Numbers keep their digits. What JSON cannot write in the same way, such as 007 or .inf, is text.
 std::string scalar_json(const YAML::Node& node) {
@@ -36,8 +36,8 @@ std::string scalar_json(const YAML::Node& node) {
 
 // Aliases can make a short file endless, so size and depth have limits.
 void append_json(const YAML::Node& node, int level, std::string& out) {
-  if (level > kMostValueLevels || out.size() > kMostSeedBytes)
-    throw YAML::Exception(node.Mark(), concat("a value may have 64 MiB and ", kMostValueLevels, " levels"));
+  if (level > kMaxValueLevels || out.size() > kMaxSeedBytes)
+    throw YAML::Exception(node.Mark(), concat("a value may have 64 MiB and ", kMaxValueLevels, " levels"));
   if (!node.IsSequence() && !node.IsMap()) {
     out += node.IsScalar() ? scalar_json(node) : "null";
     return;
@@ -222,7 +222,7 @@ class SeedParser {
     };
     const auto read_file = [&](const YAML::Node& name) {
       const auto text = read_file_text(std::filesystem::path(file_).parent_path() / name.as<std::string>(),
-                                       FileKind::kAny, serde::kMostSchemaBytes);
+                                       FileKind::kAny, serde::kMaxSchemaBytes);
       if (!text) fail(name.Mark(), text.error());
       source.text = text.value_or("unread");
     };
@@ -299,7 +299,7 @@ Result<Seed, std::string> read_seed(const std::string& path) {
   if (!files) return unexpected(files.error());
   Seed all;
   for (const std::string& file : *files) {
-    const auto text = read_file_text(file, FileKind::kAny, kMostSeedBytes);
+    const auto text = read_file_text(file, FileKind::kAny, kMaxSeedBytes);
     if (!text) return unexpected(text.error());
     auto seed = parse_seed(*text, file);
     if (!seed) return seed;

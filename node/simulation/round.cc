@@ -10,8 +10,8 @@
 namespace barnabas::node::simulation {
 namespace {
 
-constexpr Time kPatience = 60s;     // for any kind of progress
-constexpr Time kLastEpisode = 25s;  // No later one begins, except the first.
+constexpr Time kProgressTimeout = 60s;  // for any kind of progress
+constexpr Time kLastEpisode = 25s;      // No later one begins, except the first.
 
 // Repeats the steps of a workload on a thread of its own.
 struct Runner {
@@ -87,7 +87,7 @@ class Round {
         return attempt();
       } catch (const Setback& setback) {
         const Time waited = scheduler().now() - began;
-        if (waited > kPatience)
+        if (waited > kProgressTimeout)
           violate("progress", concat("not within a minute: ", goal, ": ", setback.text));
         scheduler().sleep(100ms + waited / 20);
       }

@@ -16,12 +16,12 @@ namespace {
 
 const Logger controls_logger("apps.TestControls");
 
-constexpr std::size_t kSnapshotsMax = 100;
+constexpr std::size_t kMaxSnapshots = 100;
 constexpr std::size_t kSnapshotNameBytes = 100;
 constexpr std::size_t kSnapshotBytes = std::size_t{512} << 20;  // of all together
 constexpr std::chrono::seconds kUntilMoved{20};
 constexpr std::chrono::seconds kUntilExpired{20};
-constexpr std::int64_t kSkippedMaxMs = std::int64_t{1000} * 365 * 86'400'000;
+constexpr std::int64_t kMaxSkippedMs = std::int64_t{1000} * 365 * 86'400'000;
 // Clients from before a reset keep their producer ids. A new producer with the same id would have its records
 // taken for duplicates.
 constexpr std::int64_t kProducerIdsOfOneState = 1'000'000'000;
@@ -223,7 +223,7 @@ std::shared_ptr<broker::Partition> TestControls::leader_of(const TopicPartition&
 }
 
 TestControls::Outcome TestControls::advance_clock(std::int64_t ms) {
-  if (ms > kSkippedMaxMs - clock_->total_ms())
+  if (ms > kMaxSkippedMs - clock_->total_ms())
     return refused(400, "The clock advances by 1,000 years at most.");
   for (std::size_t place = 1; place <= cluster_.size(); ++place)
     if (state_of(place) == NodeState::kPaused) return require_running(place);
@@ -260,8 +260,8 @@ TestControls::Outcome TestControls::restore(const std::string& name) {
 TestControls::Outcome TestControls::take_snapshot(const std::string& name) {
   if (name.size() > kSnapshotNameBytes)
     return refused(400, concat("The name of a snapshot has at most ", kSnapshotNameBytes, " bytes."));
-  if (!snapshots_.contains(name) && snapshots_.size() == kSnapshotsMax)
-    return refused(409, concat("There are ", kSnapshotsMax, " snapshots. Delete one first."));
+  if (!snapshots_.contains(name) && snapshots_.size() == kMaxSnapshots)
+    return refused(409, concat("There are ", kMaxSnapshots, " snapshots. Delete one first."));
   for (std::size_t place = 1; place <= cluster_.size(); ++place)
     for (const auto& directory : directories_of(place))
       if (std::error_code ignored;

@@ -31,7 +31,7 @@ std::int32_t join_group(const ApiTest& test, std::string group, Heartbeat join, 
                         const std::function<bool()>& has_work) {
   node::KafkaClient client(test.running.kafka_port());
   std::int32_t epoch = 0;
-  for (client::Requester patience = test.requester(); !has_work() && patience.pause();) {
+  for (client::Requester retries = test.requester(); !has_work() && retries.pause();) {
     Heartbeat request = epoch == 0 ? join : Heartbeat();
     request.group_id = group;
     request.member_id = "m";
@@ -87,9 +87,9 @@ void ApiTest::write_text(std::string_view topic, std::int32_t partition, std::st
 }
 
 void ApiTest::make_groups() {
-  for (client::Requester patience = requester();
+  for (client::Requester retries = requester();
        get("/readyz?group=group/1&group=shared&group=words").status != 200;)
-    ASSERT_TRUE(patience.pause());
+    ASSERT_TRUE(retries.pause());
   const auto lists = [this](std::string path) {
     return [this, path] { return !get(in_cluster(path)).json()["data"].empty(); };
   };

@@ -54,7 +54,7 @@ Result<void, std::string> KafkaImport::run(const broker::ConfigTexts& texts, con
                          "Check zookeeper.connect and ZooKeeper's volume, or start with an empty directory"));
   auto metadata = translate_nodes(nodes, texts);
   if (!metadata) return refuse(metadata.error());
-  // What cannot be read now is left to StackSecurity, which also logs the reason.
+  // What cannot be read now is left to ZooKeeperSecurity, which also logs the reason.
   SecurityRoots roots;
   (void)read_acls(session_.nodes(), roots);
   (void)read_users(session_.nodes(), roots);

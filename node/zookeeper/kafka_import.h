@@ -15,7 +15,7 @@ namespace barnabas::node {
 // One import, on the thread that starts the broker. The constructor's references must outlive this object.
 class KafkaImport {
  public:
-  KafkaImport(ZooKeeperSession& session, const StackSettings& settings, std::int32_t node_id)
+  KafkaImport(ZooKeeperSession& session, const ZooKeeperSettings& settings, std::int32_t node_id)
       : session_(session), settings_(settings), node_id_(node_id) {}
 
   // Opens the session, and leaves directories with which the broker starts as a founder or as a member.
@@ -30,7 +30,7 @@ class KafkaImport {
   std::string look_for_import(const std::string& mark, bool& founds);
 
   ZooKeeperSession& session_;
-  const StackSettings& settings_;
+  const ZooKeeperSettings& settings_;
   const std::int32_t node_id_;
   Founder self_;  // as if this broker were the founder
 };

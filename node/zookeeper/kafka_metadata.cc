@@ -46,7 +46,7 @@ constexpr std::string_view kKafkaPaths[] = {"/cluster/id",
 constexpr std::string_view kListenerKeys[] = {"listeners", "advertised.listeners",
                                               "listener.security.protocol.map"};
 constexpr std::string_view kDefaultEntity = "<default>";
-constexpr std::int64_t kSmallestSegment = 1 << 20;
+constexpr std::int64_t kMinSegment = 1 << 20;
 
 // Adds the nodes that match `pattern` below `parent`.
 Result<void, client::zookeeper::Error> read_matches(const client::zookeeper::Nodes& nodes,
@@ -244,8 +244,8 @@ class Translation {
         continue;
       }
       if ((key == "segment.bytes" || key == "log.segment.bytes") &&
-          parse_number<std::int64_t>(trim(value)).value_or(kSmallestSegment) < kSmallestSegment) {
-        value = concat(kSmallestSegment);
+          parse_number<std::int64_t>(trim(value)).value_or(kMinSegment) < kMinSegment) {
+        value = concat(kMinSegment);
         result_.warnings.push_back(concat(key, " in ", path, " is raised to ", value, ", the minimum"));
       }
       if (const auto parsed = parse_option(*option, value); !parsed)

@@ -26,7 +26,7 @@ using Kind = Founding::Outcome::Kind;
 
 namespace {
 
-const Logger stack_logger("apps.Stack");
+const Logger membership_logger("apps.Stack");
 
 constexpr milliseconds kBetweenLooks{50};
 constexpr milliseconds kTimeForNeighbor{10'000};  // several times the longest pause between its attempts
@@ -47,7 +47,8 @@ std::string orphans_text(const Founding::Outcome& outcome) {
 
 }  // namespace
 
-ZooKeeperMembership::ZooKeeperMembership(StackSettings settings, std::int32_t node_id, std::string host_name)
+ZooKeeperMembership::ZooKeeperMembership(ZooKeeperSettings settings, std::int32_t node_id,
+                                         std::string host_name)
     : settings_(std::move(settings)),
       node_id_(node_id),
       host_name_(std::move(host_name)),
@@ -112,8 +113,8 @@ Result<void, std::string> ZooKeeperMembership::choose_role(broker::ConfigTexts& 
   protect_folders();
   security_.follow(texts, &session_.nodes(), settings_.start_timeout);
   if (started_as_ == Role::kMember) {
-    stack_logger.info("Broker ", node_id_, " joins cluster ", founder_.cluster_id, ", which broker ",
-                      founder_.node_id, " has founded, at ", founder_.controller.to_string());
+    membership_logger.info("Broker ", node_id_, " joins cluster ", founder_.cluster_id, ", which broker ",
+                           founder_.node_id, " has founded, at ", founder_.controller.to_string());
   }
   return {};
 }
@@ -184,7 +185,7 @@ Result<void, std::string> ZooKeeperMembership::choose_id(const HeldData& held) {
       const auto taken = Founding(session_.nodes()).take_id(*settings_.lowest_id);
       if (taken) {
         node_id_ = *taken;
-        stack_logger.info("No broker.id is set, so this broker takes ", node_id_, " from ZooKeeper");
+        membership_logger.info("No broker.id is set, so this broker takes ", node_id_, " from ZooKeeper");
         return {};
       }
       refusal = concat("ZooKeeper gives this broker no id: ", taken.error().message, ". Set broker.id");
@@ -212,7 +213,8 @@ Result<void, std::string> ZooKeeperMembership::wait_for_founder(const HeldData& 
     }
     const auto waited = Clock::now() - began;
     if (known && waited >= (had_connection ? settings_.connection_timeout : kTimeForKnown)) {
-      stack_logger.info("The controller is expected where it was before, since ZooKeeper does not name it");
+      membership_logger.info(
+          "The controller is expected where it was before, since ZooKeeper does not name it");
       founder_ = *known;
       controllers_ = {known->controller};
       started_as_ = Role::kMember;
@@ -296,7 +298,7 @@ std::string ZooKeeperMembership::advice() const {
 
 void ZooKeeperMembership::publish(Running running) {
   if (const auto copied = copy_identities(directories_); !copied)
-    stack_logger.warn("Cannot copy meta.properties: ", copied.error());
+    membership_logger.warn("Cannot copy meta.properties: ", copied.error());
   running_ = std::make_unique<Running>(std::move(running));
   self_.cluster_id = running_->cluster_id;
   if (running_->controller_port != 0) self_.controller.port = running_->controller_port;

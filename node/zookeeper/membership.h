@@ -15,14 +15,14 @@
 #include "common/clock.h"
 #include "common/resources/repeated_task.h"
 #include "common/result.h"
+#include "node/zookeeper/arbiter.h"
 #include "node/zookeeper/founding.h"
 #include "node/zookeeper/local_claim.h"
 #include "node/zookeeper/publication.h"
 #include "node/zookeeper/role_settings.h"
+#include "node/zookeeper/security.h"
 #include "node/zookeeper/session.h"
-#include "node/zookeeper/stack_arbiter.h"
-#include "node/zookeeper/stack_security.h"
-#include "node/zookeeper/stack_settings.h"
+#include "node/zookeeper/settings.h"
 
 namespace barnabas::node {
 
@@ -32,7 +32,7 @@ class ZooKeeperMembership {
  public:
   // `node_id` is a default if the settings have `lowest_id`. `host_name` is for listeners without an
   // advertised host.
-  ZooKeeperMembership(StackSettings settings, std::int32_t node_id, std::string host_name);
+  ZooKeeperMembership(ZooKeeperSettings settings, std::int32_t node_id, std::string host_name);
   ~ZooKeeperMembership() { withdraw(); }
   ZooKeeperMembership(const ZooKeeperMembership&) = delete;
 
@@ -43,7 +43,7 @@ class ZooKeeperMembership {
   // Where a member that cannot start has searched its controller; empty for a founder.
   std::string advice() const;
   // For the server. It follows ZooKeeper from choose_role() until withdraw().
-  StackSecurity& security() { return security_; }
+  ZooKeeperSecurity& security() { return security_; }
 
   controller::Arbiter& arbiter() { return arbiter_; }
 
@@ -91,7 +91,7 @@ class ZooKeeperMembership {
   // Returns false if it has to be called again.
   bool publish_once();
 
-  StackSettings settings_;  // constant after choose_role()
+  ZooKeeperSettings settings_;  // constant after choose_role()
   std::int32_t node_id_;
   const std::string host_name_;
   const SystemClock clock_;
@@ -108,8 +108,8 @@ class ZooKeeperMembership {
   bool has_noted_ = false;  // in ZooKeeper, that this broker has no data
 
   ZooKeeperSession session_;
-  StackSecurity security_;
-  StackArbiter arbiter_;
+  ZooKeeperSecurity security_;
+  ZooKeeperArbiter arbiter_;
   std::optional<RepeatedTask> early_claim_;
   std::unique_ptr<Publication> publication_;
   std::unique_ptr<Running> running_;

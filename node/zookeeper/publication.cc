@@ -222,7 +222,7 @@ Result<void, Error> Publication::update_topics(const controller::MetadataImage& 
     names.insert(topic->name);
     if (written_ && written_->topic(topic->name) == topic) continue;
     const std::string json = topic_json(*topic);
-    if (json.size() > client::zookeeper::kLongestData) continue;
+    if (json.size() > client::zookeeper::kMaxData) continue;
     const std::uint64_t hash = xxh3_64(as_bytes(json));
     if (const auto known = topics_.find(topic->name); known != topics_.end() && known->second == hash)
       continue;

@@ -22,9 +22,9 @@ namespace {
 using controller::kNoteType;
 
 // An entry has notes for this many ZooKeepers, because one with earlier data can return.
-constexpr std::size_t kMostNotes = 4;
+constexpr std::size_t kMaxNotes = 4;
 // Of the notes about entries and znodes that ZooKeeper no longer has, the newest are kept.
-constexpr std::size_t kMostPastNotes = 20'000;
+constexpr std::size_t kMaxPastNotes = 20'000;
 constexpr const char* kKnownNote = "known ";
 constexpr const char* kZnodeNote = "znode ";
 constexpr const char* kVersionKey = "version";
@@ -230,7 +230,7 @@ class SecurityChanges {
       if (resource.type != kNoteType || present_.contains(resource.name)) return;
       if (const auto version = noted_version(image_, resource.name)) past.emplace(*version, resource.name);
     });
-    for (; past.size() > kMostPastNotes; past.erase(past.begin()))
+    for (; past.size() > kMaxPastNotes; past.erase(past.begin()))
       for (const char* key : {kHistoryKey, kVersionKey})
         if (image_.config({kNoteType, past.begin()->second}, key))
           write(past.begin()->second, key, std::nullopt);
@@ -279,7 +279,7 @@ class SecurityChanges {
     const auto notes = image_.configs({kNoteType, name});
     const auto old = notes->find(concat(created_ms));
     if (old != notes->end() && old->second == value) return;
-    if (old == notes->end() && notes->size() >= kMostNotes) write(name, notes->begin()->first, std::nullopt);
+    if (old == notes->end() && notes->size() >= kMaxNotes) write(name, notes->begin()->first, std::nullopt);
     write(name, concat(created_ms), std::move(value));
   }
 

@@ -13,7 +13,7 @@
 #include "client/zookeeper/nodes.h"
 #include "common/mutex.h"
 #include "network/io_threads.h"
-#include "node/zookeeper/stack_settings.h"
+#include "node/zookeeper/settings.h"
 
 namespace barnabas::node {
 
@@ -22,7 +22,7 @@ namespace barnabas::node {
 class ZooKeeperSession {
  public:
   // `settings` must outlive this object. `on_stand_in` runs under its lock if the server only answers probes.
-  ZooKeeperSession(const StackSettings& settings, std::function<void()> on_stand_in)
+  ZooKeeperSession(const ZooKeeperSettings& settings, std::function<void()> on_stand_in)
       : settings_(settings), on_stand_in_(std::move(on_stand_in)) {}
 
   // These three are idempotent.
@@ -64,7 +64,7 @@ class ZooKeeperSession {
     kLost,
   };
 
-  const StackSettings& settings_;
+  const ZooKeeperSettings& settings_;
   const std::function<void()> on_stand_in_;
   std::unique_ptr<network::IoThreads> threads_;
   std::shared_ptr<client::zookeeper::Client> client_;

@@ -7,7 +7,7 @@ namespace barnabas::proxy::compare {
 namespace {
 
 // Of requests and responses that wait for the second cluster.
-constexpr std::int64_t kComparedBytesMax = 128 * 1024 * 1024;
+constexpr std::int64_t kMaxComparedBytes = 128 * 1024 * 1024;
 
 }  // namespace
 
@@ -19,7 +19,7 @@ Comparison::Comparison(ComparisonOptions options, const Clock& clock)
                                  .servers = options_.servers,
                                  .counters = counters_,
                                  .log = log_,
-                                 .budget = std::make_shared<network::MemoryBudget>(kComparedBytesMax)}),
+                                 .budget = std::make_shared<network::MemoryBudget>(kMaxComparedBytes)}),
       nodes_(threads_, threads_.shared_loop(0),
              {.bootstrap_servers = options_.servers,
               .client_id = "barnabas-proxy",

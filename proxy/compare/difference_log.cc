@@ -47,7 +47,7 @@ void DifferenceLog::add(std::string_view api, std::int16_t version, const Differ
     seen_.erase(same);
   }
   seen_.push_front({api, version, difference, count, now_ms});
-  if (seen_.size() > kPlacesMax) seen_.pop_back();
+  if (seen_.size() > kMaxPlaces) seen_.pop_back();
 
   if (now_ms / 1000 != second_) {
     second_ = now_ms / 1000;

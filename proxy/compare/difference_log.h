@@ -32,11 +32,11 @@ class DifferenceLog {
 
   // Writes a line of JSON under "proxy.compare", up to kLinesPerSecond.
   void add(std::string_view api, std::int16_t version, const Difference& difference);
-  // One for each place, the last first; up to kPlacesMax.
+  // One for each place, the last first; up to kMaxPlaces.
   std::vector<SeenDifference> latest() const;
 
   static constexpr int kLinesPerSecond = 10;
-  static constexpr std::size_t kPlacesMax = 100;
+  static constexpr std::size_t kMaxPlaces = 100;
 
  private:
   const std::string cluster_;

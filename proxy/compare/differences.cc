@@ -16,7 +16,7 @@ constexpr std::array<std::string_view, 16> kKeyFields{
     "name",  "topic",     "topic_name",       "topic_id",   "partition_index", "partition",
     "index", "group_id",  "transactional_id", "key",        "api_key",         "resource_type",
     "user",  "member_id", "resource_name",    "producer_id"};
-constexpr std::size_t kListTextMax = 200;
+constexpr std::size_t kMaxListText = 200;
 
 class Comparer {
  public:
@@ -38,7 +38,7 @@ class Comparer {
 
  private:
   void add(const std::string& path, Value first, Value second) {
-    if (found.size() < kDifferencesMax) found.push_back({path, std::move(first), std::move(second)});
+    if (found.size() < kMaxDifferences) found.push_back({path, std::move(first), std::move(second)});
   }
 
   static Value describe(const Field& field) {
@@ -101,7 +101,7 @@ class Comparer {
   void compare_items(const Field& first, const Field& second, const std::string& path) {
     if (first.shape().item->kind != Shape::Kind::kStruct) {
       const std::string left = list_text(first), right = list_text(second);
-      if (left != right) add(path, left.substr(0, kListTextMax), right.substr(0, kListTextMax));
+      if (left != right) add(path, left.substr(0, kMaxListText), right.substr(0, kMaxListText));
       return;
     }
     const bool partial = may_be_partial(api_);

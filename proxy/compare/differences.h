@@ -19,10 +19,10 @@ struct Difference {
 };
 
 // Compares two responses of the same API and version, and learns their identifiers. Items of arrays are
-// matched by their names or numbers, whatever their order. Returns at most kDifferencesMax.
+// matched by their names or numbers, whatever their order. Returns at most kMaxDifferences.
 std::vector<Difference> find_differences(protocol::ApiKey api, const Field& first, const Field& second,
                                          Identifiers& identifiers);
 
-constexpr std::size_t kDifferencesMax = 20;
+constexpr std::size_t kMaxDifferences = 20;
 
 }  // namespace barnabas::proxy::compare

@@ -11,7 +11,7 @@
 namespace barnabas::proxy::compare {
 namespace {
 
-constexpr std::size_t kKnownIdsMax = 100'000;
+constexpr std::size_t kMaxKnownIds = 100'000;
 
 constexpr std::string_view kGroupLeader = "leader";
 constexpr std::array<std::pair<std::string_view, IdKind>, 6> kIdFields{{
@@ -112,7 +112,7 @@ void Identifiers::learn(const Field& first, const Field& second) {
     }
     if (!is_new) continue;
     by_age_.push_back(key);
-    if (by_age_.size() > kKnownIdsMax) {
+    if (by_age_.size() > kMaxKnownIds) {
       known_.erase(by_age_.front());
       by_age_.pop_front();
     }

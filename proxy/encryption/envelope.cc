@@ -17,7 +17,7 @@ using records::RecordView;
 // The encoded header. Its last two bytes are the length of its value and the version.
 constexpr std::string_view kEnvelopeMark = "\x34kroxylicious.io/encryption\x02\x02";
 constexpr std::uint8_t kWithoutHeaders = 3;
-constexpr std::size_t kKeyIdBytesMax = 2048;
+constexpr std::size_t kMaxKeyIdBytes = 2048;
 
 auto damaged(std::string_view reason) {
   return crypt_error(CryptError::Kind::kDamaged, std::string(reason));
@@ -125,7 +125,7 @@ std::optional<KeyId> take_key_id(ByteView& rest) {
   if (rest.empty() || rest[0] != 0) return std::nullopt;
   rest = rest.subspan(1);
   auto id = take_sized(rest, false);
-  if (!id || id->size() > kKeyIdBytesMax || rest.empty() || rest[0] != 0) return std::nullopt;
+  if (!id || id->size() > kMaxKeyIdBytes || rest.empty() || rest[0] != 0) return std::nullopt;
   rest = rest.subspan(1);
   const auto master = take_sized(*id, false);
   if (!master || !is_key_name(as_text(*master)) || id->empty()) return std::nullopt;
@@ -169,13 +169,13 @@ Result<Buffer, CryptError> Encryptor::encrypt(ByteView batches, const std::share
 
 Result<std::size_t, CryptError> Encryptor::add_records(const records::BatchView& batch, Buffer& out) {
   const std::size_t start = out.size();
-  records::BatchRecords walk(batch, allowance_.limits(kPlainRecordBytesMax));
+  records::BatchRecords walk(batch, allowance_.limits(kMaxPlainRecordBytes));
   Buffer value = head_;
   std::size_t ciphertext = 0;
   const RecordView* record = nullptr;
   while (allowance_.has_room_for(std::max(out.size() - start, walk.bytes_read())) &&
          (record = walk.next()) != nullptr) {
-    if (record->size_in_bytes > kPlainRecordBytesMax) break;
+    if (record->size_in_bytes > kMaxPlainRecordBytes) break;
     if (!key_) {
       if (has_envelope(*record)) break;
     } else if (!record->value) {
@@ -198,7 +198,7 @@ Result<std::size_t, CryptError> Encryptor::add_records(const records::BatchView&
   allowance_.count(batch, walk, out.size() - start);
   if (walk.fault() == records::RecordFault::kTooLarge) return too_much_to_encrypt();
   if (walk.fault() != records::RecordFault::kNone) return unreadable_batch(walk.fault());
-  if (allowance_.is_spent() || (record != nullptr && record->size_in_bytes > kPlainRecordBytesMax))
+  if (allowance_.is_spent() || (record != nullptr && record->size_in_bytes > kMaxPlainRecordBytes))
     return too_much_to_encrypt();
   if (record != nullptr) return damaged("a record is encrypted already");
   return ciphertext;

@@ -20,7 +20,7 @@
 namespace barnabas::proxy {
 
 // The limit for a new record, before its encryption. Stored ones may be larger.
-constexpr std::size_t kPlainRecordBytesMax = std::size_t{32} << 20;
+constexpr std::size_t kMaxPlainRecordBytes = std::size_t{32} << 20;
 
 // Encrypts the batches of one request. Single-threaded.
 class Encryptor {

@@ -61,7 +61,7 @@ std::optional<FoundKey> KeyRing::known(const KeyId& id) const {
 void KeyRing::remember(const KeyId& id, const Known& entry) {
   const ExclusiveLock lock(mutex_);
   // Failures expire first, so requests for unknown keys do not displace the keys in use.
-  if (known_.size() >= kKnownMax && !known_.contains(id))
+  if (known_.size() >= kMaxKnown && !known_.contains(id))
     known_.erase(std::ranges::min_element(known_, {}, [](const auto& one) { return one.second.until_ms; }));
   known_.insert_or_assign(id, entry);
 }
@@ -70,16 +70,16 @@ void KeyRing::want(MessageKeys& keys, const KeyId& id) const {
   if (!is_key_name(id.master) || keys.found.contains(id)) return;
   if (auto key = known(id)) {
     keys.found.emplace(id, std::move(*key));
-  } else if (keys.missing.size() < kMissingMax) {
+  } else if (keys.missing.size() < kMaxMissing) {
     keys.missing.insert(id);
   }
 }
 
-bool KeyRing::find_missing(Passage& passage, const Resume& resume) {
-  MessageKeys& keys = passage.notes.get<MessageKeys>();
+bool KeyRing::find_missing(FilterContext& context, const Resume& resume) {
+  MessageKeys& keys = context.notes.get<MessageKeys>();
   if (keys.missing.empty() || clock_.monotonic_ms() < down_until_ms_) return false;
-  passage.is_waiting = true;
-  thread_.run([this, &keys, waiting = passage.shared_from_this(), resume,
+  context.is_waiting = true;
+  thread_.run([this, &keys, waiting = context.shared_from_this(), resume,
                deadline_ms = clock_.monotonic_ms() + kLookupMs] {
     look_up(keys, deadline_ms);
     waiting->is_waiting = false;

@@ -17,7 +17,7 @@
 
 namespace barnabas::proxy {
 
-// The keys of one message, as a note of its passage. They stay while the ring forgets them.
+// The keys of one message, as a note of its context. They stay while the ring forgets them.
 struct MessageKeys {
   // The error is temporary if the key was not looked up.
   FoundKey get(const KeyId& id) const;
@@ -35,8 +35,8 @@ class KeyRing {
 
   // Adds the key to those that are found or missing.
   void want(MessageKeys& keys, const KeyId& id) const;
-  // Looks up the missing keys of the passage's MessageKeys, and returns as Filter::waits() does.
-  bool find_missing(Passage& passage, const Resume& resume);
+  // Looks up the missing keys of the context's MessageKeys, and returns as Filter::waits() does.
+  bool find_missing(FilterContext& context, const Resume& resume);
   // Lets the next use of each master key for new records ask for its current version.
   void check_versions() { ++generation_; }
 
@@ -46,9 +46,9 @@ class KeyRing {
   static constexpr std::uint64_t kRecordsOfKey = 5'000'000;  // then the next request gets a new data key
 
  private:
-  static constexpr std::size_t kKnownMax = 10'000;
+  static constexpr std::size_t kMaxKnown = 10'000;
   // A message does without further keys, and its client tries again.
-  static constexpr std::size_t kMissingMax = 1000;
+  static constexpr std::size_t kMaxMissing = 1000;
   static constexpr std::int64_t kLookupMs = 5000;
 
   struct Known {

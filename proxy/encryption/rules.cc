@@ -17,8 +17,8 @@ bool is_name_pattern(std::string_view text) {
 }  // namespace
 
 bool is_key_name(std::string_view name) {
-  constexpr std::size_t kLettersMax = 500;
-  return !name.empty() && name.size() <= kLettersMax && name[0] != '.' &&
+  constexpr std::size_t kMaxLetters = 500;
+  return !name.empty() && name.size() <= kMaxLetters && name[0] != '.' &&
          std::ranges::all_of(name, is_topic_letter);
 }
 

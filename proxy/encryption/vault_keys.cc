@@ -20,22 +20,22 @@ bool is_vault_word(std::string_view text) {
 }
 
 bool is_wrapped_by_vault(std::string_view text) {
-  constexpr std::size_t kLettersMax = 1024;
-  return text.starts_with("vault:") && text.size() <= kLettersMax && is_vault_word(text);
+  constexpr std::size_t kMaxLetters = 1024;
+  return text.starts_with("vault:") && text.size() <= kMaxLetters && is_vault_word(text);
 }
 
 // Only Vault's own 400 is definite. A gateway, a missing engine or an expired token says nothing about the
 // key.
 FoundKey vault_failure(int status, const json::Value& body) {
   using enum CryptError::Kind;
-  constexpr std::size_t kShownMax = 200;
+  constexpr std::size_t kMaxShown = 200;
   const json::Value* errors = json::member(body, "errors");
   auto failure =
       crypt_error(status == 400 && errors != nullptr ? kKeyLost
                   : status > 500                     ? kServiceDown
                                                      : kKeyDelayed,
                   concat("Vault answers with status ", status,
-                         errors != nullptr ? concat(" ", json::print(*errors).substr(0, kShownMax)) : ""));
+                         errors != nullptr ? concat(" ", json::print(*errors).substr(0, kMaxShown)) : ""));
   failure.error().is_outage = status >= 500 || status == 429;
   return failure;
 }

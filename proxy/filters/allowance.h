@@ -12,7 +12,7 @@
 namespace barnabas::proxy {
 
 // The limit for a batch without compression. Stored batches have up to this size, so it must not shrink.
-constexpr std::size_t kUnpackedBytesMax = std::size_t{64} << 20;
+constexpr std::size_t kMaxUnpackedBytes = std::size_t{64} << 20;
 
 // Belongs to the thread that has made it. Bytes are counted without compression.
 class Allowance {
@@ -20,12 +20,12 @@ class Allowance {
   // For an I/O thread, where all time counts.
   static Allowance quick(std::size_t bytes) { return {bytes, kQuickTime, std::nullopt}; }
   // Only processor time counts, so that a busy machine refuses nothing.
-  static Allowance full(std::size_t bytes = kUnpackedBytesMax) {
+  static Allowance full(std::size_t bytes = kMaxUnpackedBytes) {
     return {bytes, kFullTime, thread_cpu_time()};
   }
 
-  records::RecordLimits limits(std::size_t record_bytes = kUnpackedBytesMax) const {
-    return {.max_batch_bytes = std::min(bytes_max_, kUnpackedBytesMax),
+  records::RecordLimits limits(std::size_t record_bytes = kMaxUnpackedBytes) const {
+    return {.max_batch_bytes = std::min(bytes_max_, kMaxUnpackedBytes),
             .max_record_bytes = std::min(bytes_max_, record_bytes)};
   }
   bool has_room_for(std::size_t bytes) const { return !is_late_ && spent_ + bytes <= bytes_max_; }
@@ -40,7 +40,7 @@ class Allowance {
   // allowance, so only the full one decides that a batch is too large.
   void count(const records::BatchView& batch, const records::BatchRecords& walk, std::size_t written = 0) {
     const bool has_failed = batch.is_compressed() && walk.fault() != records::RecordFault::kNone;
-    spent_ += std::max({walk.bytes_read(), written, has_failed ? kUnpackedBytesMax / 4 : 0});
+    spent_ += std::max({walk.bytes_read(), written, has_failed ? kMaxUnpackedBytes / 4 : 0});
   }
 
  private:

@@ -44,14 +44,14 @@ void Audit::write(const Requester& who, const AuditEvent& event) {
         return;
       }
       if (seen != seen_.end()) repeats = seen->second.repeats;
-      if (seen_.size() >= kSeenMax) seen_.clear();
+      if (seen_.size() >= kMaxSeen) seen_.clear();
       seen_[hash] = {now, 0};
     }
     left_out = std::exchange(left_out_, 0);
   }
   json::Value line;
   for (const auto& [key, text] : fields)
-    if (!text.empty()) line[key] = text.substr(0, kTextBytesMax);
+    if (!text.empty()) line[key] = text.substr(0, kMaxTextBytes);
   if (repeats > 0) line["repeats"] = repeats;
   if (left_out > 0) line["left_out"] = left_out;
   audit_logger.info(json::print(line));
@@ -61,10 +61,10 @@ void Audit::remember(std::size_t hash, std::span<const std::pair<const char*, st
   if (const auto known = std::ranges::find(refusals_, hash, &Refused::hash); known != refusals_.end()) {
     std::rotate(known, known + 1, refusals_.end());
   } else {
-    if (refusals_.size() == kRefusalsMax) refusals_.erase(refusals_.begin());
+    if (refusals_.size() == kMaxRefusals) refusals_.erase(refusals_.begin());
     Refused& added = refusals_.emplace_back();
     added.hash = hash;
-    for (const auto& [key, text] : fields) added.fields.emplace_back(key, text.substr(0, kTextBytesMax));
+    for (const auto& [key, text] : fields) added.fields.emplace_back(key, text.substr(0, kMaxTextBytes));
   }
   ++refusals_.back().count;
   refusals_.back().last_ms = clock_.wall_ms();

@@ -50,7 +50,7 @@ class Audit {
     std::vector<std::pair<const char*, std::string>> fields;  // those of the line in the log
     std::int64_t count = 0, last_ms = 0;                      // since 1970
   };
-  static constexpr std::size_t kRefusalsMax = 100;
+  static constexpr std::size_t kMaxRefusals = 100;
   // The latest is last.
   std::vector<Refused> refusals() const;
 
@@ -59,14 +59,14 @@ class Audit {
   static constexpr std::int64_t kFoldedMs = 10'000;
   // Of other events than changes.
   static constexpr std::int64_t kLinesPerSecond = 100;
-  static constexpr std::size_t kTextBytesMax = 1000;  // of each field
+  static constexpr std::size_t kMaxTextBytes = 1000;  // of each field
 
  private:
   struct Seen {
     std::int64_t logged_ms = 0;
     std::int64_t repeats = 0;
   };
-  static constexpr std::size_t kSeenMax = 10'000;
+  static constexpr std::size_t kMaxSeen = 10'000;
 
   void remember(std::size_t hash, std::span<const std::pair<const char*, std::string_view>> fields)
       REQUIRES(mutex_);

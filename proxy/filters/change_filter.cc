@@ -10,18 +10,18 @@ namespace {
 using dispatch::Operation;
 using protocol::ApiKey;
 
-bool is_administrative(const Passage& passage) {
-  const dispatch::ApiFacts& facts = dispatch::facts_of(passage.api);
-  if (facts.has_any(dispatch::kReads) || passage.api == ApiKey::kMetadata || passage.api == ApiKey::kProduce)
+bool is_administrative(const FilterContext& context) {
+  const dispatch::ApiFacts& facts = dispatch::facts_of(context.api);
+  if (facts.has_any(dispatch::kReads) || context.api == ApiKey::kMetadata || context.api == ApiKey::kProduce)
     return false;
   // With these requests, HTTP resets offsets and aborts transactions.
-  if (!passage.client->live) return true;
+  if (!context.client->live) return true;
   const auto changes = [](dispatch::ApiFacts::Right right) {
     return right && *right != Operation::kRead && *right != Operation::kWrite &&
            *right != Operation::kDescribe;
   };
   return changes(facts.cluster) || changes(facts.topic) || changes(facts.group) ||
-         facts.has_any(dispatch::kCredentials) || passage.api == ApiKey::kAlterShareGroupOffsets;
+         facts.has_any(dispatch::kCredentials) || context.api == ApiKey::kAlterShareGroupOffsets;
 }
 
 // Adds the names of settings, users and features, and the parts of ACLs. Values may be secrets.
@@ -33,7 +33,7 @@ void add_subjects(const Field& field, std::string& text) {
     text += concat(text.empty() ? "" : " ", field.view());
   if (name == "creations" && field["resource_name"])
     text += concat(text.empty() ? "" : " ", field["resource_name"].view());
-  if (text.size() < Audit::kTextBytesMax)
+  if (text.size() < Audit::kMaxTextBytes)
     field.for_each([&](const Field& inner) { add_subjects(inner, text); });
 }
 
@@ -43,49 +43,50 @@ class ChangeFilter final : public Filter {
  public:
   ChangeFilter(const AccessRules& rules, TopicLookup& topics) : rules_(rules), topics_(topics) {}
 
-  bool begin(Passage& passage) override { return is_administrative(passage); }
+  bool begin(FilterContext& context) override { return is_administrative(context); }
 
-  bool waits(Passage& passage, Message& message, const Resume& resume) override {
-    return message.is_request && topics_.find_ids(passage, message, resume);
+  bool waits(FilterContext& context, Message& message, const Resume& resume) override {
+    return message.is_request && topics_.find_ids(context, message, resume);
   }
 
-  void on_request(Passage& passage, Message& request) override {
+  void on_request(FilterContext& context, Message& request) override {
     if (request["validate_only"].number() != 0) return;
     bool has_names = false;
     visit_names(request, [&](const Name& name) {
-      const auto own = topics_.name_of(passage, name);
-      write(passage, resource_of(name.entity), own ? *own : name.id->to_string(), name.item);
+      const auto own = topics_.name_of(context, name);
+      write(context, resource_of(name.entity), own ? *own : name.id->to_string(), name.item);
       has_names = true;
       return Fate::kStays;
     });
-    if (!has_names && !passage.has_refused_items())
-      write(passage, dispatch::Resource::kCluster, "", request.root());
+    if (!has_names && !context.has_refused_items())
+      write(context, dispatch::Resource::kCluster, "", request.root());
   }
 
-  bool wants_response(Passage& passage) override { return passage.notes.find<IsChange>() != nullptr; }
+  bool wants_response(FilterContext& context) override { return context.notes.find<IsChange>() != nullptr; }
 
-  void on_response(Passage& passage, Message& response) override {
+  void on_response(FilterContext& context, Message& response) override {
     bool is_of_items = false;
     visit_names(response, [&](const Name& name) {
-      const std::string own = topics_.name_of(passage, name).value_or("");
-      is_of_items |= write_failure(passage, name.item, resource_word(resource_of(name.entity)), own);
+      const std::string own = topics_.name_of(context, name).value_or("");
+      is_of_items |= write_failure(context, name.item, resource_word(resource_of(name.entity)), own);
       return Fate::kStays;
     });
-    if (!is_of_items) write_failure(passage, response.root(), "", "");
+    if (!is_of_items) write_failure(context, response.root(), "", "");
   }
 
  private:
-  void write(Passage& passage, dispatch::Resource resource, std::string_view name, const Field& item) const {
-    passage.notes.get<IsChange>();
+  void write(FilterContext& context, dispatch::Resource resource, std::string_view name,
+             const Field& item) const {
+    context.notes.get<IsChange>();
     // Some requests name topics, but need a permission for the cluster.
     const dispatch::Resource decided =
-        dispatch::required_operation(passage.api, resource) ? resource : dispatch::Resource::kCluster;
-    const auto operation = dispatch::required_operation(passage.api, decided);
+        dispatch::required_operation(context.api, resource) ? resource : dispatch::Resource::kCluster;
+    const auto operation = dispatch::required_operation(context.api, decided);
     const AccessRule* rule =
-        operation ? deciding_rule(rules_, passage.who, {passage.api, *operation, decided, name}) : nullptr;
+        operation ? deciding_rule(rules_, context.who, {context.api, *operation, decided, name}) : nullptr;
     std::string subjects;
     add_subjects(item, subjects);
-    passage.audit({.event = "change",
+    context.audit({.event = "change",
                    .result = "passed",
                    .rule = rule != nullptr ? rule->text : std::string_view(),
                    .operation = operation ? dispatch::operation_name(*operation) : "",
@@ -95,14 +96,14 @@ class ChangeFilter final : public Filter {
   }
 
   // False if there is no error within `item`.
-  static bool write_failure(const Passage& passage, const Field& item, std::string_view resource,
+  static bool write_failure(const FilterContext& context, const Field& item, std::string_view resource,
                             std::string_view name) {
     std::int16_t code = 0;
     for_each_error(item, [&code](const Field& error) {
       if (code == 0) code = static_cast<std::int16_t>(error.number());
     });
     if (code == 0) return false;
-    passage.audit({.event = "change",
+    context.audit({.event = "change",
                    .result = "failed",
                    .resource = resource,
                    .name = name,

@@ -13,44 +13,44 @@ class CreationFilter final : public Filter {
   CreationFilter(const AccessRules& rules, const Policies& policies, TopicLookup& topics)
       : rules_(rules), policy_(policies), topics_(topics) {}
 
-  bool begin(Passage& passage) override {
-    return passage.api == ApiKey::kMetadata || passage.api == ApiKey::kStreamsGroupHeartbeat;
+  bool begin(FilterContext& context) override {
+    return context.api == ApiKey::kMetadata || context.api == ApiKey::kStreamsGroupHeartbeat;
   }
 
   // Clients may use such topics if they exist.
-  bool waits(Passage& passage, Message& request, const Resume& resume) override {
+  bool waits(FilterContext& context, Message& request, const Resume& resume) override {
     std::vector<std::string> forbidden;
     visit_names(request, [&](const Name& name) {
-      if (objection(passage, request, name)) forbidden.push_back(*name.text);
+      if (objection(context, request, name)) forbidden.push_back(*name.text);
       return Fate::kStays;
     });
-    return topics_.find_names(passage, forbidden, resume);
+    return topics_.find_names(context, forbidden, resume);
   }
 
-  void on_request(Passage& passage, Message& request) override {
+  void on_request(FilterContext& context, Message& request) override {
     constexpr std::int16_t kFirstWithChoice = 4;
     bool has_allowed = false, has_forbidden = false, is_unsure = false;
     visit_names(request, [&](const Name& name) {
-      auto refusal = objection(passage, request, name);
+      auto refusal = objection(context, request, name);
       const bool is_forbidden = refusal && !refusal->reports_only;
       (is_forbidden ? has_forbidden : has_allowed) = true;
-      const auto exists = refusal ? TopicLookup::exists(passage, *name.text) : true;
+      const auto exists = refusal ? TopicLookup::exists(context, *name.text) : true;
       if (exists.value_or(!is_forbidden)) return Fate::kStays;
-      if (passage.api == ApiKey::kStreamsGroupHeartbeat) {
-        passage.refuse_all(exists ? *refusal : Refusal{ErrorCode::kCoordinatorNotAvailable});
+      if (context.api == ApiKey::kStreamsGroupHeartbeat) {
+        context.refuse_all(exists ? *refusal : Refusal{ErrorCode::kCoordinatorNotAvailable});
         return Fate::kStays;
       }
       if (!exists) {
         is_unsure = true;
         return request.version >= kFirstWithChoice ? Fate::kStays
-                                                   : passage.refuse(name, {ErrorCode::kLeaderNotAvailable});
+                                                   : context.refuse(name, {ErrorCode::kLeaderNotAvailable});
       }
       // A broker, too, does not tell why it has not created the topic.
       if (refusal->code == ErrorCode::kPolicyViolation) refusal->code = ErrorCode::kUnknownTopicOrPartition;
-      return passage.refuse(name, *refusal);
+      return context.refuse(name, *refusal);
     });
     // Also for topics that exist: they may be deleted before the request arrives.
-    if (passage.api == ApiKey::kMetadata && request.version >= kFirstWithChoice &&
+    if (context.api == ApiKey::kMetadata && request.version >= kFirstWithChoice &&
         (is_unsure || (has_forbidden && !has_allowed))) {
       request["allow_auto_topic_creation"].set(0);
       request.is_changed = true;
@@ -58,15 +58,15 @@ class CreationFilter final : public Filter {
   }
 
  private:
-  std::optional<Refusal> objection(const Passage& passage, Message& request, const Name& name) const {
-    const bool creates = passage.api == ApiKey::kMetadata ? request["allow_auto_topic_creation"].number() != 0
+  std::optional<Refusal> objection(const FilterContext& context, Message& request, const Name& name) const {
+    const bool creates = context.api == ApiKey::kMetadata ? request["allow_auto_topic_creation"].number() != 0
                                                           : static_cast<bool>(name.item["topic_configs"]);
     if (!creates || name.text == nullptr || name.text->empty()) return std::nullopt;
     const auto count = [&name](std::string_view field) {
       return name.item[field].number() > 0 ? name.item[field].number() : -1;
     };
     auto refusal =
-        access_refusal(rules_, passage, dispatch::Operation::kCreate, dispatch::Resource::kTopic, *name.text);
+        access_refusal(rules_, context, dispatch::Operation::kCreate, dispatch::Resource::kTopic, *name.text);
     keep_stronger(refusal, policy_.check({.name = *name.text,
                                           .partitions = count("partitions"),
                                           .replicas = count("replication_factor"),

@@ -115,61 +115,61 @@ class DecryptionFilter final : public Filter {
         topics_(topics),
         ring_(std::move(ring)) {}
 
-  bool begin(Passage& passage) override {
-    return passage.api == ApiKey::kShareFetch && passage.client->lasting_notes->get<AwaitedKey>().id;
+  bool begin(FilterContext& context) override {
+    return context.api == ApiKey::kShareFetch && context.client->lasting_notes->get<AwaitedKey>().id;
   }
 
   bool waits_in_steps() const override { return true; }
-  bool waits(Passage& passage, Message& message, const Resume& resume) override {
-    Decryption& state = passage.notes.get<Decryption>();
-    MessageKeys& keys = passage.notes.get<MessageKeys>();
+  bool waits(FilterContext& context, Message& message, const Resume& resume) override {
+    Decryption& state = context.notes.get<Decryption>();
+    MessageKeys& keys = context.notes.get<MessageKeys>();
     if (message.is_request) {
       if (std::exchange(state.has_awaited, true)) return false;
-      if (const auto& id = passage.client->lasting_notes->get<AwaitedKey>().id) ring_->want(keys, *id);
-      return ring_->find_missing(passage, resume);
+      if (const auto& id = context.client->lasting_notes->get<AwaitedKey>().id) ring_->want(keys, *id);
+      return ring_->find_missing(context, resume);
     }
     if (!std::exchange(state.has_read_ids, true)) {
       // The names still have the tenant's prefix.
-      for_each_ruled(passage, message, "",
-                     [&](const Place& place) { state.parts.try_emplace({passage, place.partition}); });
-      if (!state.parts.empty() && work_.run(passage, resume, reading_ids(passage, state, keys))) return true;
+      for_each_ruled(context, message, "",
+                     [&](const Place& place) { state.parts.try_emplace({context, place.partition}); });
+      if (!state.parts.empty() && work_.run(context, resume, reading_ids(context, state, keys))) return true;
     }
     if (state.parts.empty()) return false;
-    if (!std::exchange(state.has_asked, true) && ring_->find_missing(passage, resume)) return true;
+    if (!std::exchange(state.has_asked, true) && ring_->find_missing(context, resume)) return true;
     return !std::exchange(state.has_decrypted, true) &&
-           work_.run(passage, resume, decrypting(passage, state, keys));
+           work_.run(context, resume, decrypting(context, state, keys));
   }
 
-  void on_request(Passage& passage, Message& request) override {
-    auto& awaited = passage.client->lasting_notes->get<AwaitedKey>().id;
+  void on_request(FilterContext& context, Message& request) override {
+    auto& awaited = context.client->lasting_notes->get<AwaitedKey>().id;
     const bool closes_session = request["share_session_epoch"].number() < 0;
     if (!awaited || closes_session) return;
-    if (!settings_.decrypts_for(passage.who.principal, awaited->master)) return awaited.reset();
-    const FoundKey key = passage.notes.get<MessageKeys>().get(*awaited);
+    if (!settings_.decrypts_for(context.who.principal, awaited->master)) return awaited.reset();
+    const FoundKey key = context.notes.get<MessageKeys>().get(*awaited);
     if (key || !key.error().is_temporary()) return awaited.reset();
-    passage.refuse_all(
+    context.refuse_all(
         {ErrorCode::kShareSessionNotFound, concat("The proxy waits: ", key.error().reason, ".")});
-    passage.delay = std::max(passage.delay, kPauseAfterFailedFetch);
+    context.delay = std::max(context.delay, kPauseAfterFailedFetch);
   }
 
-  bool wants_response(Passage& passage) override {
-    return passage.api == ApiKey::kFetch || passage.api == ApiKey::kShareFetch;
+  bool wants_response(FilterContext& context) override {
+    return context.api == ApiKey::kFetch || context.api == ApiKey::kShareFetch;
   }
 
-  void on_response(Passage& passage, Message& response) override {
-    Decryption& state = passage.notes.get<Decryption>();
-    if (state.delayed_key && passage.api == ApiKey::kShareFetch)
-      passage.client->lasting_notes->get<AwaitedKey>().id = state.delayed_key;
+  void on_response(FilterContext& context, Message& response) override {
+    Decryption& state = context.notes.get<Decryption>();
+    if (state.delayed_key && context.api == ApiKey::kShareFetch)
+      context.client->lasting_notes->get<AwaitedKey>().id = state.delayed_key;
     bool has_failed = false, has_records = false;
-    for_each_ruled(passage, response, passage.prefix(), [&](const Place& place) {
+    for_each_ruled(context, response, context.prefix(), [&](const Place& place) {
       response.is_changed = true;
-      const auto part = state.parts.find({passage, place.partition});
+      const auto part = state.parts.find({context, place.partition});
       if (part == state.parts.end())
-        passage.closes = "a response has changed while its records were decrypted";
+        context.closes = "a response has changed while its records were decrypted";
       else
-        (deliver(passage, place, part->second) ? has_records : has_failed) = true;
+        (deliver(context, place, part->second) ? has_records : has_failed) = true;
     });
-    if (has_failed && !has_records) passage.delay = std::max(passage.delay, kPauseAfterFailedFetch);
+    if (has_failed && !has_records) context.delay = std::max(context.delay, kPauseAfterFailedFetch);
   }
 
  private:
@@ -181,27 +181,28 @@ class DecryptionFilter final : public Filter {
   };
 
   // `removed` is the prefix that the names in the response lack.
-  void for_each_ruled(Passage& passage, Message& response, std::string_view removed,
+  void for_each_ruled(FilterContext& context, Message& response, std::string_view removed,
                       FunctionRef<void(const Place&)> visit) const {
     visit_names(response, [&](const Name& name) {
-      const auto own = topics_.name_of(passage, name);
-      const std::string topic = concat(name.text != nullptr ? removed : passage.prefix(), own.value_or(""));
+      const auto own = topics_.name_of(context, name);
+      const std::string topic = concat(name.text != nullptr ? removed : context.prefix(), own.value_or(""));
       const EncryptRule* rule = settings_.rule_for(topic, prefixes_);
       name.item["partitions"].for_each([&](const Field& partition) {
         const Payload* payload = partition["records"].records();
         if (payload == nullptr || payload->empty()) return;
         // On a new connection, the client names the topics of its session again.
-        if (!own) passage.closes = "a response has records of a topic with an unknown id";
+        if (!own) context.closes = "a response has records of a topic with an unknown id";
         if (own && rule != nullptr) visit({topic, *rule, partition});
       });
       return Fate::kStays;
     });
   }
 
-  RecordWork::Job reading_ids(const Passage& passage, const Decryption& state, MessageKeys& keys) const {
-    return [this, &passage, &state, &keys](ByteView frame, Allowance allowance) {
+  RecordWork::Job reading_ids(const FilterContext& context, const Decryption& state,
+                              MessageKeys& keys) const {
+    return [this, &context, &state, &keys](ByteView frame, Allowance allowance) {
       const auto want = [&](const KeyId& id) {
-        if (settings_.decrypts_for(passage.who.principal, id.master)) ring_->want(keys, id);
+        if (settings_.decrypts_for(context.who.principal, id.master)) ring_->want(keys, id);
         return FoundKey();
       };
       Decryptor decryptor(want, allowance);
@@ -210,42 +211,43 @@ class DecryptionFilter final : public Filter {
     };
   }
 
-  RecordWork::Job decrypting(const Passage& passage, Decryption& state, const MessageKeys& keys) const {
-    return [this, &passage, &state, &keys](ByteView frame, Allowance allowance) {
+  RecordWork::Job decrypting(const FilterContext& context, Decryption& state, const MessageKeys& keys) const {
+    return [this, &context, &state, &keys](ByteView frame, Allowance allowance) {
       const auto key_of = [&](const KeyId& id) {
-        if (!settings_.decrypts_for(passage.who.principal, id.master)) return FoundKey();
+        if (!settings_.decrypts_for(context.who.principal, id.master)) return FoundKey();
         FoundKey key = keys.get(id);
         if (!key && key.error().is_temporary()) state.delayed_key = id;
         return key;
       };
       Decryptor decryptor(key_of, allowance);
       for (auto& [at, part] : state.parts)
-        part = decrypt_part(at.in(frame), passage.api == ApiKey::kShareFetch, decryptor);
+        part = decrypt_part(at.in(frame), context.api == ApiKey::kShareFetch, decryptor);
       return !decryptor.allowance().is_spent();
     };
   }
 
   // False if the client gets an error, because there are only bad batches for it.
-  bool deliver(Passage& passage, const Place& place, DecryptedPart& part) {
+  bool deliver(FilterContext& context, const Place& place, DecryptedPart& part) {
     const Field acquired = place.partition["acquired_records"];
     for (const auto& [first, last] : part.withheld) remove_acquired(acquired, first, last);
     auto& error = part.error;
-    if (error) error = report(passage, place, part.offset_after_error, *error);
+    if (error) error = report(context, place, part.offset_after_error, *error);
     const bool fails =
-        error && (passage.api == ApiKey::kShareFetch ? acquired.size() == 0 : part.batches.empty());
+        error && (context.api == ApiKey::kShareFetch ? acquired.size() == 0 : part.batches.empty());
     *place.partition["records"].records() = fails ? Payload() : Payload::own(std::move(part.batches));
     if (!fails) return true;
-    place.partition["error_code"].set(protocol::wire(code_of(passage, *error)));
+    place.partition["error_code"].set(protocol::wire(code_of(context, *error)));
     place.partition["error_message"].set(error->reason);
     return false;
   }
 
   // Returns the error with the logged sentence as its reason.
-  CryptError report(const Passage& passage, const Place& place, std::int64_t next_offset, CryptError error) {
+  CryptError report(const FilterContext& context, const Place& place, std::int64_t next_offset,
+                    CryptError error) {
     error.reason = concat("Cannot decrypt offset ", error.offset, " of ", place.topic, "-",
                           place.partition["partition_index"].number(), ": ", error.reason,
                           ". The next batch begins at offset ", next_offset);
-    passage.audit({.event = "request",
+    context.audit({.event = "request",
                    .result = "refused",
                    .rule = place.rule.text,
                    .resource = "topic",
@@ -255,11 +257,11 @@ class DecryptionFilter final : public Filter {
     return error;
   }
 
-  static ErrorCode code_of(const Passage& passage, const CryptError& error) {
+  static ErrorCode code_of(const FilterContext& context, const CryptError& error) {
     constexpr std::int16_t kFirstWithStorageError = 6;
     if (error.kind == CryptError::Kind::kKeyLost) return ErrorCode::kResourceNotFound;
     if (!error.is_temporary()) return ErrorCode::kCorruptMessage;
-    const bool is_old = passage.api == ApiKey::kFetch && passage.version < kFirstWithStorageError;
+    const bool is_old = context.api == ApiKey::kFetch && context.version < kFirstWithStorageError;
     return is_old ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kKafkaStorageError;
   }
 

@@ -31,29 +31,29 @@ class EncryptionFilter final : public Filter {
         topics_(topics),
         ring_(std::move(ring)) {}
 
-  bool begin(Passage& passage) override { return passage.api == protocol::ApiKey::kProduce; }
+  bool begin(FilterContext& context) override { return context.api == protocol::ApiKey::kProduce; }
 
   bool waits_in_steps() const override { return true; }
-  bool waits(Passage& passage, Message& request, const Resume& resume) override {
-    Encryption& state = passage.notes.get<Encryption>();
-    MessageKeys& keys = passage.notes.get<MessageKeys>();
+  bool waits(FilterContext& context, Message& request, const Resume& resume) override {
+    Encryption& state = context.notes.get<Encryption>();
+    MessageKeys& keys = context.notes.get<MessageKeys>();
     if (!std::exchange(state.has_asked, true)) {
       visit_names(request, [&](const Name& name) {
         if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
-        const std::string topic = name_in_cluster(passage, name);
+        const std::string topic = name_in_cluster(context, name);
         const EncryptRule* rule = topic.empty() ? nullptr : settings_.rule_for(topic, prefixes_);
         if (rule == nullptr) return Fate::kStays;
         const std::string key = rule->key_for(topic);
         if (!key.empty()) ring_->want(keys, {key});
         const auto shared = state.key_names.insert(key).first;
         name.item["partition_data"].for_each(
-            [&](const Field& partition) { state.parts[{passage, partition}].key = *shared; });
+            [&](const Field& partition) { state.parts[{context, partition}].key = *shared; });
         return Fate::kStays;
       });
-      if (ring_->find_missing(passage, resume)) return true;
+      if (ring_->find_missing(context, resume)) return true;
     }
     if (state.parts.empty() || std::exchange(state.has_encrypted, true)) return false;
-    return work_.run(passage, resume, [&state, &keys](ByteView frame, Allowance allowance) {
+    return work_.run(context, resume, [&state, &keys](ByteView frame, Allowance allowance) {
       Encryptor encryptor(allowance);
       for (auto& [at, part] : state.parts) {
         const FoundKey key = part.key.empty() ? FoundKey() : keys.get({std::string(part.key)});
@@ -63,33 +63,33 @@ class EncryptionFilter final : public Filter {
     });
   }
 
-  void on_request(Passage& passage, Message& request) override {
-    auto parts = std::exchange(passage.notes.get<Encryption>().parts, {});
+  void on_request(FilterContext& context, Message& request) override {
+    auto parts = std::exchange(context.notes.get<Encryption>().parts, {});
     visit_names(request, [&](const Name& name) {
       if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
-      const std::string topic = name_in_cluster(passage, name);
-      if (topic.empty()) return passage.refuse(name, {protocol::ErrorCode::kUnknownTopicOrPartition});
+      const std::string topic = name_in_cluster(context, name);
+      if (topic.empty()) return context.refuse(name, {protocol::ErrorCode::kUnknownTopicOrPartition});
       const EncryptRule* rule = settings_.rule_for(topic, prefixes_);
       if (rule == nullptr) return Fate::kStays;
       request.is_changed = true;
       const FoundKey key =
-          rule->key.empty() ? FoundKey() : passage.notes.get<MessageKeys>().get({rule->key_for(topic)});
+          rule->key.empty() ? FoundKey() : context.notes.get<MessageKeys>().get({rule->key_for(topic)});
       const Field partitions = name.item["partition_data"];
       if (!key && key.error().is_temporary())
-        partitions.for_each([&](const Field& partition) { await_batch(passage, name, partition); });
-      if (!key) return passage.refuse(name, refusal_of(key.error(), topic, *rule));
+        partitions.for_each([&](const Field& partition) { await_batch(context, name, partition); });
+      if (!key) return context.refuse(name, refusal_of(key.error(), topic, *rule));
       partitions.keep_if([&](const Field& partition) {
         Payload* const payload = partition["records"].records();
         if (payload == nullptr || payload->empty()) return true;
-        const auto part = parts.find({passage, partition});
+        const auto part = parts.find({context, partition});
         if (part == parts.end()) {  // another request has found the topic's name meanwhile
-          await_batch(passage, name, partition);
-          passage.refuse_partition(name, partition, {protocol::ErrorCode::kUnknownTopicId});
+          await_batch(context, name, partition);
+          context.refuse_partition(name, partition, {protocol::ErrorCode::kUnknownTopicId});
           return false;
         }
         auto& batches = part->second.batches;
         if (batches) *payload = Payload::own(std::move(*batches));
-        if (!batches) passage.refuse_partition(name, partition, refusal_of(batches.error(), topic, *rule));
+        if (!batches) context.refuse_partition(name, partition, refusal_of(batches.error(), topic, *rule));
         return batches.has_value();
       });
       return partitions.size() == 0 ? Fate::kLeaves : Fate::kStays;
@@ -98,9 +98,9 @@ class EncryptionFilter final : public Filter {
 
  private:
   // Empty if the topic's id is unknown or zero.
-  std::string name_in_cluster(const Passage& passage, const Name& name) const {
-    const std::string own = topics_.name_of(passage, name).value_or("");
-    return own.empty() ? own : concat(passage.prefix(), own);
+  std::string name_in_cluster(const FilterContext& context, const Name& name) const {
+    const std::string own = topics_.name_of(context, name).value_or("");
+    return own.empty() ? own : concat(context.prefix(), own);
   }
 
   static protocol::ErrorCode code_of(CryptError::Kind kind) {

@@ -8,22 +8,24 @@ class FaultFilter final : public Filter {
  public:
   explicit FaultFilter(dispatch::Faults& faults) : faults_(faults) {}
 
-  bool begin(Passage& passage) override {
-    const Client& client = *passage.client;
+  bool begin(FilterContext& context) override {
+    const Client& client = *context.client;
     if (!faults_.active() || !client.live || !client.has_logged_in) return false;
     const dispatch::Fault fault =
-        faults_.next(static_cast<std::int16_t>(passage.api), client.live->names().client_id);
-    if (fault.disconnects) passage.closes = "injected fault";
-    passage.drops = fault.drops;
-    passage.delay = fault.delay;
-    if (fault.changes_response()) passage.notes.get<dispatch::Fault>() = fault;
+        faults_.next(static_cast<std::int16_t>(context.api), client.live->names().client_id);
+    if (fault.disconnects) context.closes = "injected fault";
+    context.drops = fault.drops;
+    context.delay = fault.delay;
+    if (fault.changes_response()) context.notes.get<dispatch::Fault>() = fault;
     return false;
   }
-  bool wants_response(Passage& passage) override { return passage.notes.find<dispatch::Fault>() != nullptr; }
-  void on_response(Passage& passage, Message& response) override {
-    const dispatch::Fault& fault = passage.notes.get<dispatch::Fault>();
+  bool wants_response(FilterContext& context) override {
+    return context.notes.find<dispatch::Fault>() != nullptr;
+  }
+  void on_response(FilterContext& context, Message& response) override {
+    const dispatch::Fault& fault = context.notes.get<dispatch::Fault>();
     fault.apply(response);
-    passage.delay = fault.throttle;
+    context.delay = fault.throttle;
   }
 
  private:

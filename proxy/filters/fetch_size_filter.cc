@@ -9,17 +9,17 @@ class FetchSizeFilter final : public Filter {
  public:
   explicit FetchSizeFilter(bool reads_all_responses) : reads_all_(reads_all_responses) {}
 
-  bool begin(Passage& passage) override { return passage.api == protocol::ApiKey::kFetch; }
+  bool begin(FilterContext& context) override { return context.api == protocol::ApiKey::kFetch; }
 
-  void on_request(Passage& passage, Message& request) override {
+  void on_request(FilterContext& context, Message& request) override {
     constexpr std::int16_t kFirstWithTopicIds = 13;
-    constexpr std::int64_t kMostBytes = 4 << 20;
-    const bool has_names = !passage.prefix().empty() && passage.version < kFirstWithTopicIds;
+    constexpr std::int64_t kMaxBytes = 4 << 20;
+    const bool has_names = !context.prefix().empty() && context.version < kFirstWithTopicIds;
     const bool opens_session = request["session_epoch"].number() == 0;
-    if (!reads_all_ && !has_names && !opens_session && !passage.has_refused_items()) return;
+    if (!reads_all_ && !has_names && !opens_session && !context.has_refused_items()) return;
     for (const Field& bytes : {request["min_bytes"], request["max_bytes"]}) {
-      if (bytes.number() <= kMostBytes) continue;
-      bytes.set(kMostBytes);
+      if (bytes.number() <= kMaxBytes) continue;
+      bytes.set(kMaxBytes);
       request.is_changed = true;
     }
   }

@@ -3,8 +3,8 @@
 
 #include <functional>
 
+#include "proxy/filters/filter_context.h"
 #include "proxy/filters/message.h"
-#include "proxy/filters/passage.h"
 
 namespace barnabas::proxy {
 
@@ -18,20 +18,20 @@ class Filter {
   virtual ~Filter() = default;
 
   // Sees the API, the version and the size of each request. Returns whether it wants the request decoded.
-  virtual bool begin(Passage& passage) = 0;
+  virtual bool begin(FilterContext& context) = 0;
   // Called once for each message that the filter wants, before any filter changes it. Returns true if it has
   // begun a lookup: it then sets is_waiting, and at the end clears that and calls `resume`. The messages
   // behind this one wait, too.
-  virtual bool waits(Passage&, Message&, const Resume&) { return false; }
+  virtual bool waits(FilterContext&, Message&, const Resume&) { return false; }
   // If so, waits() is called again after each wait of the message, and notes how far it has come.
   virtual bool waits_in_steps() const { return false; }
   // May refuse the request or its items, or change it and set is_changed.
-  virtual void on_request(Passage&, Message&) {}
+  virtual void on_request(FilterContext&, Message&) {}
   // Called when the size of the response is known.
-  virtual bool wants_response(Passage&) { return false; }
-  virtual void on_response(Passage&, Message&) {}
+  virtual bool wants_response(FilterContext&) { return false; }
+  virtual void on_response(FilterContext&, Message&) {}
   // The response has passed, or the request if it has none.
-  virtual void end(Passage&) {}
+  virtual void end(FilterContext&) {}
 };
 
 }  // namespace barnabas::proxy

@@ -22,12 +22,12 @@ bool has_bit(std::uint32_t bits, std::size_t index) {
 }
 
 // `head` is the start of a frame, up to the end of its header.
-Filtered with_body(Filtered::Kind kind, ByteView head, const Message& message, Passage& passage) {
+Filtered with_body(Filtered::Kind kind, ByteView head, const Message& message, FilterContext& context) {
   protocol::Writer writer;
   writer.raw(head);
   message.encode(writer);
   if (writer.failed()) {
-    passage.closes = concat("version ", message.version, " of ", passage.api_name(),
+    context.closes = concat("version ", message.version, " of ", context.api_name(),
                             " cannot express what the filters have made: ", writer.error());
     return {Filtered::Kind::kFails};
   }
@@ -54,14 +54,14 @@ bool needs_broker(Message& response) {
 
 FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, dispatch::Faults& faults,
                          const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client,
-                         const FilterChain* earlier, Course course)
+                         const FilterChain* earlier, SwitchState switch_state)
     : settings_(std::move(settings)),
-      course_(std::move(course)),
+      switch_state_(std::move(switch_state)),
       faults_(faults),
       traces_(traces),
       audit_(earlier != nullptr ? earlier->audit_ : std::make_shared<Audit>(cluster, settings_.audit, clock)),
       topics_(earlier != nullptr ? earlier->topics_ : std::make_shared<TopicLookup>(std::move(own_client))),
-      is_configured_(settings_.reads_requests() || !settings_.limits.empty() || course_.gate) {
+      is_configured_(settings_.reads_requests() || !settings_.limits.empty() || switch_state_.gate) {
   const bool has_rules = !settings_.access.empty();
   const bool has_policies = settings_.policies.is_active();
   filters_.push_back(make_trace_filter(cluster, traces, clock));
@@ -84,99 +84,101 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
   if (has_rules || has_policies)
     filters_.push_back(make_creation_filter(settings_.access, settings_.policies, *topics_));
   if (guards_fetches) filters_.push_back(make_session_filter());
-  if (guards_fetches || course_.translation)
-    filters_.push_back(make_fetch_size_filter(encrypts || course_.translation));
+  if (guards_fetches || switch_state_.translation)
+    filters_.push_back(make_fetch_size_filter(encrypts || switch_state_.translation));
   if (settings_.audit == AuditLevel::kAll) filters_.push_back(make_change_filter(settings_.access, *topics_));
   if (settings_.has_tenants()) filters_.push_back(make_prefix_filter(*topics_));
-  if (course_.translation) filters_.push_back(make_translation_filter(*course_.translation, *topics_, clock));
+  if (switch_state_.translation)
+    filters_.push_back(make_translation_filter(*switch_state_.translation, *topics_, clock));
 }
 
 void FilterChain::check_key_versions() {
   if (keys_) keys_->check_versions();
 }
 
-bool FilterChain::admits(Passage& passage) const {
+bool FilterChain::admits(FilterContext& context) const {
   constexpr ApiKey kHeld[] = {ApiKey::kProduce, ApiKey::kCreateTopics, ApiKey::kDeleteTopics,
                               ApiKey::kCreatePartitions, ApiKey::kDeleteRecords};
-  if (!course_.gate || std::ranges::count(kHeld, passage.api) == 0) return true;
-  auto& ticket = passage.notes.get<WriteGate::Ticket>();
-  if (!ticket) ticket = course_.gate->enter();
+  if (!switch_state_.gate || std::ranges::count(kHeld, context.api) == 0) return true;
+  auto& ticket = context.notes.get<WriteGate::Ticket>();
+  if (!ticket) ticket = switch_state_.gate->enter();
   return ticket != nullptr;
 }
 
-std::shared_ptr<Passage> FilterChain::begin(const std::shared_ptr<Client>& client, std::int16_t key,
-                                            std::int16_t version, std::size_t bytes) {
-  auto passage = std::make_shared<Passage>(client, *audit_, static_cast<ApiKey>(key), version, bytes);
+std::shared_ptr<FilterContext> FilterChain::begin(const std::shared_ptr<Client>& client, std::int16_t key,
+                                                  std::int16_t version, std::size_t bytes) {
+  auto context = std::make_shared<FilterContext>(client, *audit_, static_cast<ApiKey>(key), version, bytes);
   if (client->has_logged_in && !client->prefix) {
     client->prefix = prefix_of(settings_.tenants, settings_.prefix, client->principal);
     if (!client->prefix) {
-      passage->closes = concat("the setting tenants has no item for ", client->principal);
-      passage->audit({.event = "connection", .result = "refused", .rule = "tenants"});
-      return passage;
+      context->closes = concat("the setting tenants has no item for ", client->principal);
+      context->audit({.event = "connection", .result = "refused", .rule = "tenants"});
+      return context;
     }
   }
   for (std::size_t index = 0; index < filters_.size(); ++index)
-    if (filters_[index]->begin(*passage)) passage->want_request_ |= 1U << index;
-  return passage;
+    if (filters_[index]->begin(*context)) context->want_request_ |= 1U << index;
+  return context;
 }
 
-bool FilterChain::waits(Passage& passage, Message& message, std::uint32_t wanting, const Resume& resume) {
+bool FilterChain::waits(FilterContext& context, Message& message, std::uint32_t wanting,
+                        const Resume& resume) {
   for (std::size_t index = 0; index < filters_.size(); ++index) {
-    if (!has_bit(wanting & ~passage.have_waited_, index)) continue;
-    if (!filters_[index]->waits_in_steps()) passage.have_waited_ |= 1U << index;
-    if (filters_[index]->waits(passage, message, resume)) return true;
+    if (!has_bit(wanting & ~context.have_waited_, index)) continue;
+    if (!filters_[index]->waits_in_steps()) context.have_waited_ |= 1U << index;
+    if (filters_[index]->waits(context, message, resume)) return true;
   }
-  passage.have_waited_ = 0;
+  context.have_waited_ = 0;
   return false;
 }
 
 // What only observers want passes, so that they change nothing for the client.
-Filtered FilterChain::unreadable(Passage& passage, bool is_needed, std::string_view what,
+Filtered FilterChain::unreadable(FilterContext& context, bool is_needed, std::string_view what,
                                  std::string_view reason) const {
   if (!is_needed) return {};
-  passage.closes =
-      concat("malformed ", passage.api_name(), what, ", version ", passage.sent_version_, ": ", reason);
+  context.closes =
+      concat("malformed ", context.api_name(), what, ", version ", context.sent_version_, ": ", reason);
   return {Filtered::Kind::kFails};
 }
 
-Filtered FilterChain::pass_request(Passage& passage, ByteView frame, const Resume& resume) {
-  if (passage.is_waiting) return {Filtered::Kind::kWaits};
-  passage.sent_version_ = load_be<std::int16_t>(frame.data() + kApiVersionAt);
-  if (!wants_request(passage)) return {};
-  const bool is_guarded = passage.want_request_ >> observers_ != 0;
-  const auto request = Message::make_request(passage.api, passage.sent_version_);
-  if (!request) return unreadable(passage, is_guarded, "Request", "the proxy does not know it");
-  const protocol::ApiInfo& api = *protocol::find_api(static_cast<std::int16_t>(passage.api));
+Filtered FilterChain::pass_request(FilterContext& context, ByteView frame, const Resume& resume) {
+  if (context.is_waiting) return {Filtered::Kind::kWaits};
+  context.sent_version_ = load_be<std::int16_t>(frame.data() + kApiVersionAt);
+  if (!wants_request(context)) return {};
+  const bool is_guarded = context.want_request_ >> observers_ != 0;
+  const auto request = Message::make_request(context.api, context.sent_version_);
+  if (!request) return unreadable(context, is_guarded, "Request", "the proxy does not know it");
+  const protocol::ApiInfo& api = *protocol::find_api(static_cast<std::int16_t>(context.api));
   protocol::Reader reader(frame.subspan(kFrameLengthBytes));
   protocol::RequestHeader header;
   const bool has_header = header.decode(reader, protocol::request_header_version(api, request->version));
   const ByteView head = frame.first(frame.size() - reader.remaining());
   if (!has_header || !request->decode(reader))
-    return unreadable(passage, is_guarded, "Request", reader.error());
-  passage.who.client_id = header.client_id.value_or("");
+    return unreadable(context, is_guarded, "Request", reader.error());
+  context.who.client_id = header.client_id.value_or("");
 
-  passage.frame = frame;
-  if (waits(passage, *request, passage.want_request_, resume)) return {Filtered::Kind::kWaits};
-  for (std::size_t index = 0; index < filters_.size() && !passage.of_all_; ++index)
-    if (has_bit(passage.want_request_, index)) filters_[index]->on_request(passage, *request);
-  if (passage.of_all_) passage.has_room_for(request->root());
-  if (!passage.closes.empty()) return {Filtered::Kind::kFails};
-  passage.has_no_items_ = passage.refused_ && !has_items(*request);
-  const bool is_answered = passage.of_all_ || (passage.has_no_items_ && !needs_broker(*passage.refused_));
+  context.frame = frame;
+  if (waits(context, *request, context.want_request_, resume)) return {Filtered::Kind::kWaits};
+  for (std::size_t index = 0; index < filters_.size() && !context.of_all_; ++index)
+    if (has_bit(context.want_request_, index)) filters_[index]->on_request(context, *request);
+  if (context.of_all_) context.has_room_for(request->root());
+  if (!context.closes.empty()) return {Filtered::Kind::kFails};
+  context.has_no_items_ = context.refused_ && !has_items(*request);
+  const bool is_answered = context.of_all_ || (context.has_no_items_ && !needs_broker(*context.refused_));
   // A broker has no other way to report an error to such a producer.
-  if ((is_answered || passage.refused_) && passage.api == ApiKey::kProduce &&
+  if ((is_answered || context.refused_) && context.api == ApiKey::kProduce &&
       (*request)["acks"].number() == 0) {
-    passage.closes = "refused a Produce request with acks=0";
+    context.closes = "refused a Produce request with acks=0";
     if (is_answered) return {Filtered::Kind::kFails};
   }
-  if (is_answered) return answer(passage, *request, header.correlation_id);
-  return request->is_changed ? with_body(Filtered::Kind::kPasses, head, *request, passage) : Filtered();
+  if (is_answered) return answer(context, *request, header.correlation_id);
+  return request->is_changed ? with_body(Filtered::Kind::kPasses, head, *request, context) : Filtered();
 }
 
-Filtered FilterChain::answer(Passage& passage, Message& request, std::int32_t correlation_id) {
+Filtered FilterChain::answer(FilterContext& context, Message& request, std::int32_t correlation_id) {
   auto response = Message::make_response(request.api, request.version);
-  if (passage.refused_) merge_refused_items(*passage.refused_, *response);
-  if (passage.of_all_) refuse_whole(*response, request, *passage.of_all_);
+  if (context.refused_) merge_refused_items(*context.refused_, *response);
+  if (context.of_all_) refuse_whole(*response, request, *context.of_all_);
   const protocol::ApiInfo& api = *protocol::find_api(static_cast<std::int16_t>(request.api));
   protocol::ResponseHeader header;
   header.correlation_id = correlation_id;
@@ -184,72 +186,73 @@ Filtered FilterChain::answer(Passage& passage, Message& request, std::int32_t co
   writer.int32(0);  // the length
   header.encode(writer, protocol::response_header_version(api, request.version));
   const Buffer head = writer.finish_buffer();
-  Filtered made = with_body(Filtered::Kind::kAnswered, head, *response, passage);
-  if (made.kind != Filtered::Kind::kAnswered || !wants_response(passage, made.frame.size())) return made;
+  Filtered made = with_body(Filtered::Kind::kAnswered, head, *response, context);
+  if (made.kind != Filtered::Kind::kAnswered || !wants_response(context, made.frame.size())) return made;
   response->is_changed = false;
-  show_response(passage, *response, 0, observers_);
-  return response->is_changed ? with_body(Filtered::Kind::kAnswered, head, *response, passage) : made;
+  show_response(context, *response, 0, observers_);
+  return response->is_changed ? with_body(Filtered::Kind::kAnswered, head, *response, context) : made;
 }
 
-bool FilterChain::wants_response(Passage& passage, std::size_t bytes) {
-  if (!passage.want_response_) {
-    passage.response_bytes = bytes;
-    passage.want_response_ = 0;
+bool FilterChain::wants_response(FilterContext& context, std::size_t bytes) {
+  if (!context.want_response_) {
+    context.response_bytes = bytes;
+    context.want_response_ = 0;
     for (std::size_t index = 0; index < filters_.size(); ++index)
-      if (filters_[index]->wants_response(passage)) *passage.want_response_ |= 1U << index;
+      if (filters_[index]->wants_response(context)) *context.want_response_ |= 1U << index;
   }
-  return *passage.want_response_ != 0 || passage.refused_;
+  return *context.want_response_ != 0 || context.refused_;
 }
 
-void FilterChain::show_response(Passage& passage, Message& response, std::size_t first, std::size_t last) {
+void FilterChain::show_response(FilterContext& context, Message& response, std::size_t first,
+                                std::size_t last) {
   for (std::size_t index = last; index-- > first;)
-    if (has_bit(passage.want_response_.value_or(0), index)) filters_[index]->on_response(passage, response);
+    if (has_bit(context.want_response_.value_or(0), index)) filters_[index]->on_response(context, response);
 }
 
-Filtered FilterChain::pass_response(Passage& passage, ByteView frame, const Resume& resume) {
-  if (passage.is_waiting) return {Filtered::Kind::kWaits};
-  const std::uint32_t wanting = passage.want_response_.value_or(0);
-  const bool is_guarded = wanting >> observers_ != 0 || passage.refused_;
-  const protocol::ApiInfo* api = protocol::find_api(static_cast<std::int16_t>(passage.api));
-  if (api == nullptr) return unreadable(passage, is_guarded, "Response", "the proxy does not know it");
+Filtered FilterChain::pass_response(FilterContext& context, ByteView frame, const Resume& resume) {
+  if (context.is_waiting) return {Filtered::Kind::kWaits};
+  const std::uint32_t wanting = context.want_response_.value_or(0);
+  const bool is_guarded = wanting >> observers_ != 0 || context.refused_;
+  const protocol::ApiInfo* api = protocol::find_api(static_cast<std::int16_t>(context.api));
+  if (api == nullptr) return unreadable(context, is_guarded, "Response", "the proxy does not know it");
   const std::int16_t version =
-      client::response_version(*api, passage.sent_version_, frame.subspan(kResponseBodyAt));
-  auto response = Message::make_response(passage.api, version);
+      client::response_version(*api, context.sent_version_, frame.subspan(kResponseBodyAt));
+  auto response = Message::make_response(context.api, version);
   protocol::Reader reader(frame.subspan(kFrameLengthBytes));
   const bool has_header =
       protocol::ResponseHeader().decode(reader, protocol::response_header_version(*api, version));
   const ByteView head = frame.first(frame.size() - reader.remaining());
   if (!response || !has_header || !response->decode(reader))
-    return unreadable(passage, is_guarded, "Response", reader.error());
+    return unreadable(context, is_guarded, "Response", reader.error());
 
-  const std::size_t translator = filters_.size() - (course_.translation ? 1 : 0);
+  const std::size_t translator = filters_.size() - (switch_state_.translation ? 1 : 0);
   Filtered translated;
   if (has_bit(wanting, translator)) {
-    filters_[translator]->on_response(passage, *response);
-    translated = with_body(Filtered::Kind::kPasses, head, *response, passage);
-    if (translated.kind == Filtered::Kind::kFails || (wanting == 1U << translator && !passage.refused_))
+    filters_[translator]->on_response(context, *response);
+    translated = with_body(Filtered::Kind::kPasses, head, *response, context);
+    if (translated.kind == Filtered::Kind::kFails || (wanting == 1U << translator && !context.refused_))
       return translated;
     // The other filters need the records within the frame.
     frame = translated.frame;
     protocol::Reader body(frame.subspan(head.size()));
-    response = Message::make_response(passage.api, version);
-    if (!response->decode(body)) return unreadable(passage, true, "Response", body.error());
+    response = Message::make_response(context.api, version);
+    if (!response->decode(body)) return unreadable(context, true, "Response", body.error());
   }
-  passage.frame = frame;
-  if (waits(passage, *response, wanting, resume)) return {Filtered::Kind::kWaits};
+  context.frame = frame;
+  if (waits(context, *response, wanting, resume)) return {Filtered::Kind::kWaits};
   // In version 0, a request without topics asks for all.
-  if (passage.has_no_items_ && passage.api == ApiKey::kMetadata) (*response)["topics"].reset();
-  show_response(passage, *response, observers_, translator);
-  if (passage.refused_) merge_refused_items(*passage.refused_, *response);
-  show_response(passage, *response, 0, observers_);
-  if (!passage.closes.empty()) return {Filtered::Kind::kFails};
+  if (context.has_no_items_ && context.api == ApiKey::kMetadata) (*response)["topics"].reset();
+  show_response(context, *response, observers_, translator);
+  if (context.refused_) merge_refused_items(*context.refused_, *response);
+  show_response(context, *response, 0, observers_);
+  if (!context.closes.empty()) return {Filtered::Kind::kFails};
   if (!response->is_changed) return translated;
-  return with_body(Filtered::Kind::kPasses, head, *response, passage);
+  return with_body(Filtered::Kind::kPasses, head, *response, context);
 }
 
-void FilterChain::end(Passage& passage) {
-  for (const auto& filter : filters_) filter->end(passage);
-  if (auto* ticket = course_.gate ? passage.notes.find<WriteGate::Ticket>() : nullptr) ticket->reset();
+void FilterChain::end(FilterContext& context) {
+  for (const auto& filter : filters_) filter->end(context);
+  if (auto* ticket = switch_state_.gate ? context.notes.find<WriteGate::Ticket>() : nullptr) ticket->reset();
 }
 
 }  // namespace barnabas::proxy

@@ -15,7 +15,7 @@
 #include "proxy/filters/filter.h"
 #include "proxy/filters/filter_settings.h"
 #include "proxy/filters/topic_lookup.h"
-#include "proxy/switch/course.h"
+#include "proxy/switch/switch_state.h"
 
 namespace barnabas::proxy {
 
@@ -27,25 +27,25 @@ struct Filtered {
     kPasses,    // `frame` replaces it, unless that is empty
     kAnswered,  // `frame` is the response; the request is not passed on
     kWaits,     // call again with the same frame after `resume`
-    kFails      // Passage::closes says why
+    kFails      // FilterContext::closes says why
   };
   Kind kind = Kind::kPasses;
   Buffer frame = {};
 };
 
 // Decodes each message once for all filters that want it. Requests pass them forwards, responses backwards.
-// Any thread. Frames include their length. After each call, see what the passage asks of the connection.
+// Any thread. Frames include their length. After each call, see what the context asks of the connection.
 class FilterChain {
  public:
-  // The references outlive the chain, which outlives its passages. It continues the audit and the known
+  // The references outlive the chain, which outlives its contexts. It continues the audit and the known
   // topics of `earlier`, which has the same audit level.
   FilterChain(const std::string& cluster, FilterSettings settings, dispatch::Faults& faults,
               const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client = {},
-              const FilterChain* earlier = nullptr, Course course = {});
+              const FilterChain* earlier = nullptr, SwitchState switch_state = {});
 
   const FilterSettings& settings() const { return settings_; }
 
-  // If not, requests need no passage.
+  // If not, requests need no context.
   bool is_active() const {
     return is_configured_ || faults_.active() || traces_.load(std::memory_order_relaxed);
   }
@@ -57,26 +57,27 @@ class FilterChain {
   // The next records are encrypted under the current versions of their master keys.
   void check_key_versions();
 
-  std::shared_ptr<Passage> begin(const std::shared_ptr<Client>& client, std::int16_t key,
-                                 std::int16_t version, std::size_t bytes);
+  std::shared_ptr<FilterContext> begin(const std::shared_ptr<Client>& client, std::int16_t key,
+                                       std::int16_t version, std::size_t bytes);
   // False for a write while writes are held. Call it before any of the request is passed on.
-  bool admits(Passage& passage) const;
-  static bool wants_request(const Passage& passage) { return passage.want_request_ != 0; }
+  bool admits(FilterContext& context) const;
+  static bool wants_request(const FilterContext& context) { return context.want_request_ != 0; }
   // `frame` may have a newer version than the one that the client has sent.
-  Filtered pass_request(Passage& passage, ByteView frame, const Resume& resume);
-  bool wants_response(Passage& passage, std::size_t bytes);
-  Filtered pass_response(Passage& passage, ByteView frame, const Resume& resume);
-  void end(Passage& passage);
+  Filtered pass_request(FilterContext& context, ByteView frame, const Resume& resume);
+  bool wants_response(FilterContext& context, std::size_t bytes);
+  Filtered pass_response(FilterContext& context, ByteView frame, const Resume& resume);
+  void end(FilterContext& context);
 
  private:
-  bool waits(Passage& passage, Message& message, std::uint32_t wanting, const Resume& resume);
-  Filtered answer(Passage& passage, Message& request, std::int32_t correlation_id);
-  void show_response(Passage& passage, Message& response, std::size_t first, std::size_t last);
-  Filtered unreadable(Passage& passage, bool is_needed, std::string_view what, std::string_view reason) const;
+  bool waits(FilterContext& context, Message& message, std::uint32_t wanting, const Resume& resume);
+  Filtered answer(FilterContext& context, Message& request, std::int32_t correlation_id);
+  void show_response(FilterContext& context, Message& response, std::size_t first, std::size_t last);
+  Filtered unreadable(FilterContext& context, bool is_needed, std::string_view what,
+                      std::string_view reason) const;
 
   const FilterSettings settings_;
   const std::string rule_for_logins_ = settings_.rule_for_logins();
-  const Course course_;
+  const SwitchState switch_state_;
   dispatch::Faults& faults_;
   const std::atomic<bool>& traces_;
   const std::shared_ptr<Audit> audit_;

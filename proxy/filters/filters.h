@@ -47,12 +47,12 @@ FilterPtr make_prefix_filter(TopicLookup& topics);
 // After a switch. It changes a response before the lookups of the other filters.
 FilterPtr make_translation_filter(const Translation& translation, TopicLookup& topics, const Clock& clock);
 
-// What the rules have against an operation of the passage's client.
-std::optional<Refusal> access_refusal(const AccessRules& rules, const Passage& passage,
+// What the rules have against an operation of the context's client.
+std::optional<Refusal> access_refusal(const AccessRules& rules, const FilterContext& context,
                                       dispatch::Operation operation, dispatch::Resource resource,
                                       std::string_view name);
 // Tells the order filter that the batch of this partition in Produce is refused, and will be repeated.
-void await_batch(Passage& passage, const Name& topic, const Field& partition);
+void await_batch(FilterContext& context, const Name& topic, const Field& partition);
 // Whether a connection needs the order filter, even if no rule is left.
 bool awaits_batch(Notes& lasting_notes);
 // Requests of group members: a member with fewer topics than it has asked for would be another member.

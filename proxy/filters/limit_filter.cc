@@ -62,79 +62,81 @@ class LimitFilter final : public Filter {
   LimitFilter(const std::vector<LimitRule>& rules, const Clock& clock) : rules_(rules), clock_(clock) {}
 
   // A request waits for the debt that is there already, so that a new connection does not avoid the pause.
-  bool begin(Passage& passage) override {
-    Client& client = *passage.client;
+  bool begin(FilterContext& context) override {
+    Client& client = *context.client;
     if (!client.has_logged_in) return false;
     if (client.notes.find<Accounts>() == nullptr) {
-      client.notes.get<Accounts>() = accounts_of(passage);
-      if (client.live && client.is_new) count_connection(passage);
+      client.notes.get<Accounts>() = accounts_of(context);
+      if (client.live && client.is_new) count_connection(context);
     }
-    const milliseconds wait = passage.api == ApiKey::kProduce ? admit_produce(passage) : debt(passage);
+    const milliseconds wait = context.api == ApiKey::kProduce ? admit_produce(context) : debt(context);
     if (client.live)
-      passage.throttle = wait;
+      context.throttle = wait;
     else
-      passage.delay = std::max(passage.delay, wait);
+      context.delay = std::max(context.delay, wait);
     return false;
   }
-  bool wants_response(Passage& passage) override {
-    if (is_fetch(passage))
-      for (const auto& account : passage.client->notes.get<Accounts>())
-        use(passage, account->out, *account->rule, kDebtMaxNs);
-    return debt(passage).count() > 0;
+  bool wants_response(FilterContext& context) override {
+    if (is_fetch(context))
+      for (const auto& account : context.client->notes.get<Accounts>())
+        use(context, account->out, *account->rule, kMaxDebtNs);
+    return debt(context).count() > 0;
   }
-  void on_response(Passage& passage, Message& response) override { name_throttle(response, debt(passage)); }
+  void on_response(FilterContext& context, Message& response) override {
+    name_throttle(response, debt(context));
+  }
 
  private:
-  static constexpr std::int64_t kDebtMaxNs = INT64_MAX / 2;
+  static constexpr std::int64_t kMaxDebtNs = INT64_MAX / 2;
   // As long as a broker remembers the use of a quota. Repeated requests add no debt beyond it.
   static constexpr std::int64_t kRememberedNs = 11 * kSecondNs;
   static constexpr std::size_t kFirstSweep = 1000;
 
-  static bool is_fetch(const Passage& passage) {
-    return passage.api == ApiKey::kFetch || passage.api == ApiKey::kShareFetch;
+  static bool is_fetch(const FilterContext& context) {
+    return context.api == ApiKey::kFetch || context.api == ApiKey::kShareFetch;
   }
 
-  milliseconds debt(Passage& passage) const {
-    if (!is_fetch(passage) && passage.api != ApiKey::kProduce) return {};
+  milliseconds debt(FilterContext& context) const {
+    if (!is_fetch(context) && context.api != ApiKey::kProduce) return {};
     const std::int64_t now = clock_.monotonic_ns();
     std::int64_t longest = 0;
-    for (const auto& account : passage.client->notes.get<Accounts>())
+    for (const auto& account : context.client->notes.get<Accounts>())
       if (!account->rule->reports_only)
-        longest = std::max(longest, (is_fetch(passage) ? account->out : account->in).debt_ns(now));
+        longest = std::max(longest, (is_fetch(context) ? account->out : account->in).debt_ns(now));
     return milliseconds(longest / 1'000'000);
   }
 
   // Returns false if the bytes were not counted.
-  bool use(Passage& passage, Budget& budget, const LimitRule& rule, std::int64_t debt_max_ns) const {
+  bool use(FilterContext& context, Budget& budget, const LimitRule& rule, std::int64_t debt_max_ns) const {
     const std::int64_t now = clock_.monotonic_ns();
-    const std::int64_t amount = is_fetch(passage) ? rule.bytes_out : rule.bytes_in;
-    const std::size_t bytes = is_fetch(passage) ? passage.response_bytes : passage.request_bytes;
+    const std::int64_t amount = is_fetch(context) ? rule.bytes_out : rule.bytes_in;
+    const std::size_t bytes = is_fetch(context) ? context.response_bytes : context.request_bytes;
     if (amount == 0) return false;
     // Without pauses, a debt would grow for ever.
     const bool is_counted = budget.use(bytes, amount, now, rule.reports_only ? 0 : debt_max_ns);
     if (!is_counted || budget.debt_ns(now) > 0)
-      passage.audit(
+      context.audit(
           {.event = "request", .result = rule.reports_only ? "reported" : "throttled", .rule = rule.text});
     return is_counted;
   }
 
   // Counts the request, and returns how long it waits. A producer that has timed out repeats its request on a
   // new connection. That one does not wait, as at a broker, since it would time out again.
-  milliseconds admit_produce(Passage& passage) const {
-    const bool is_first = !std::exchange(passage.client->notes.get<HasProduced>().value, true);
+  milliseconds admit_produce(FilterContext& context) const {
+    const bool is_first = !std::exchange(context.client->notes.get<HasProduced>().value, true);
     std::int64_t longest = 0;
     Accounts charged;
-    for (const auto& account : passage.client->notes.get<Accounts>()) {
+    for (const auto& account : context.client->notes.get<Accounts>()) {
       const LimitRule& rule = *account->rule;
       const std::int64_t debt_ns = rule.reports_only ? 0 : account->in.debt_ns(clock_.monotonic_ns());
       if (debt_ns == 0 && account->abandoned.load() > 0) account->abandoned = 0;
       const bool is_repeated = is_first && account->take_abandoned();
       if (!is_repeated) longest = std::max(longest, debt_ns);
-      if (use(passage, account->in, rule, is_repeated ? kRememberedNs : kDebtMaxNs))
+      if (use(context, account->in, rule, is_repeated ? kRememberedNs : kMaxDebtNs))
         charged.push_back(account);
     }
     if (longest > 0) {
-      passage.abandon = [charged = std::move(charged), bytes = passage.request_bytes] {
+      context.abandon = [charged = std::move(charged), bytes = context.request_bytes] {
         for (const auto& account : charged) {
           account->in.give_back(bytes, account->rule->bytes_in);
           ++account->abandoned;
@@ -144,29 +146,29 @@ class LimitFilter final : public Filter {
     return milliseconds(longest / 1'000'000);
   }
 
-  void count_connection(Passage& passage) const {
-    for (const auto& account : passage.client->notes.get<Accounts>()) {
+  void count_connection(FilterContext& context) const {
+    for (const auto& account : context.client->notes.get<Accounts>()) {
       const LimitRule& rule = *account->rule;
       if (rule.connections == 0 || account->connections.use(1, rule.connections, clock_.monotonic_ns(), 0))
         continue;
-      passage.audit(
+      context.audit(
           {.event = "connection", .result = rule.reports_only ? "reported" : "refused", .rule = rule.text});
       if (rule.reports_only) continue;
-      passage.closes = concat("too many new connections for the limit '", rule.text, "'");
+      context.closes = concat("too many new connections for the limit '", rule.text, "'");
       return;
     }
   }
 
-  Accounts accounts_of(const Passage& passage) {
+  Accounts accounts_of(const FilterContext& context) {
     Accounts found;
     const MutexLock lock(mutex_);
     if (accounts_.size() >= next_sweep_) sweep();
     for (const LimitRule& rule : rules_) {
-      if (!matches(rule.principal, passage.who.principal) || !matches(rule.tenant, passage.prefix()))
+      if (!matches(rule.principal, context.who.principal) || !matches(rule.tenant, context.prefix()))
         continue;
-      const std::string_view owner = rule.per == LimitRule::Per::kPrincipal ? passage.who.principal
-                                     : rule.per == LimitRule::Per::kTenant  ? passage.prefix()
-                                     : rule.per == LimitRule::Per::kAddress ? passage.who.address
+      const std::string_view owner = rule.per == LimitRule::Per::kPrincipal ? context.who.principal
+                                     : rule.per == LimitRule::Per::kTenant  ? context.prefix()
+                                     : rule.per == LimitRule::Per::kAddress ? context.who.address
                                                                             : std::string_view();
       auto& account = accounts_[{&rule, std::string(owner)}];
       if (!account) {

@@ -10,7 +10,7 @@
 namespace barnabas::proxy {
 namespace {
 
-constexpr std::int64_t kAmountMax = std::int64_t{1} << 40;
+constexpr std::int64_t kMaxAmount = std::int64_t{1} << 40;
 
 // These return an error or an empty string.
 std::string read_amount(const RuleWord& word, std::int64_t& amount) {
@@ -23,7 +23,7 @@ std::string read_amount(const RuleWord& word, std::int64_t& amount) {
     shift = bits;
   }
   const std::int64_t number = parse_number<std::int64_t>(digits).value_or(0);
-  if (number < 1 || number > kAmountMax >> shift)
+  if (number < 1 || number > kMaxAmount >> shift)
     return concat(word.key(), " needs an amount for a second from 1 to 2^40; bytes may have KiB, MiB or GiB");
   amount = number << shift;
   return {};

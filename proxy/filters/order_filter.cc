@@ -38,12 +38,12 @@ std::optional<BatchPlace> place_of_batch(const Name& topic, const Field& partiti
 
 class OrderFilter final : public Filter {
  public:
-  bool begin(Passage& passage) override {
-    return passage.api == protocol::ApiKey::kProduce && awaits_batch(*passage.client->lasting_notes);
+  bool begin(FilterContext& context) override {
+    return context.api == protocol::ApiKey::kProduce && awaits_batch(*context.client->lasting_notes);
   }
 
-  void on_request(Passage& passage, Message& request) override {
-    auto& awaited = passage.client->lasting_notes->get<AwaitedBatches>();
+  void on_request(FilterContext& context, Message& request) override {
+    auto& awaited = context.client->lasting_notes->get<AwaitedBatches>();
     visit_names(request, [&](const Name& name) {
       if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
       const Field partitions = name.item["partition_data"];
@@ -58,7 +58,7 @@ class OrderFilter final : public Filter {
         }
         --found->second.followers;
         request.is_changed = true;
-        passage.refuse_partition(
+        context.refuse_partition(
             name, partition,
             {protocol::ErrorCode::kNotEnoughReplicas, "The proxy waits for an earlier batch."});
         return false;
@@ -70,12 +70,12 @@ class OrderFilter final : public Filter {
 
 }  // namespace
 
-void await_batch(Passage& passage, const Name& topic, const Field& partition) {
-  constexpr std::size_t kAwaitedMax = 10'000;
-  auto& awaited = passage.client->lasting_notes->get<AwaitedBatches>();
+void await_batch(FilterContext& context, const Name& topic, const Field& partition) {
+  constexpr std::size_t kMaxAwaited = 10'000;
+  auto& awaited = context.client->lasting_notes->get<AwaitedBatches>();
   const auto place = place_of_batch(topic, partition);
   if (!place) return;
-  if (awaited.size() == kAwaitedMax) awaited.erase(awaited.begin());
+  if (awaited.size() == kMaxAwaited) awaited.erase(awaited.begin());
   awaited[place->stream] = {place->sequence};
 }
 

@@ -39,24 +39,24 @@ class PolicyFilter final : public Filter {
  public:
   explicit PolicyFilter(const Policies& policies) : policies_(policies), topics_(policies) {}
 
-  bool begin(Passage& passage) override {
-    const ApiKey api = passage.api;
+  bool begin(FilterContext& context) override {
+    const ApiKey api = context.api;
     if (api == ApiKey::kProduce) return policies_.needs_all_acks || !policies_.codecs.empty();
     return api == ApiKey::kCreateTopics || api == ApiKey::kCreatePartitions || api == ApiKey::kAlterConfigs ||
            api == ApiKey::kIncrementalAlterConfigs;
   }
 
-  void on_request(Passage& passage, Message& request) override {
+  void on_request(FilterContext& context, Message& request) override {
     constexpr std::int64_t kAllAcks = -1;
-    const bool produces = passage.api == ApiKey::kProduce;
+    const bool produces = context.api == ApiKey::kProduce;
     if (const std::int64_t acks = request["acks"].number();
         produces && policies_.needs_all_acks && acks != kAllAcks)
-      passage.refuse_all(
+      context.refuse_all(
           topics_.violation("producer_acks", "", concat("The proxy requires acks=all, not ", acks, ".")));
     visit_names(request, [&](const Name& name) {
       if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
-      const auto refusal = produces ? check_records(name) : topics_.check(wanted_in(passage.api, name));
-      return refusal ? passage.refuse(name, *refusal) : Fate::kStays;
+      const auto refusal = produces ? check_records(name) : topics_.check(wanted_in(context.api, name));
+      return refusal ? context.refuse(name, *refusal) : Fate::kStays;
     });
   }
 

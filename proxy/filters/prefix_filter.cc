@@ -55,18 +55,18 @@ class PrefixFilter final : public Filter {
   explicit PrefixFilter(TopicLookup& topics) : topics_(topics) {}
 
   // DescribeQuorum names the metadata log, which is no topic.
-  bool begin(Passage& passage) override {
-    return !passage.prefix().empty() && needs_permission(passage.api) &&
-           passage.api != ApiKey::kDescribeQuorum;
+  bool begin(FilterContext& context) override {
+    return !context.prefix().empty() && needs_permission(context.api) &&
+           context.api != ApiKey::kDescribeQuorum;
   }
 
-  bool waits(Passage& passage, Message& message, const Resume& resume) override {
-    return elects_all(message) && topics_.find_all(passage, resume);
+  bool waits(FilterContext& context, Message& message, const Resume& resume) override {
+    return elects_all(message) && topics_.find_all(context, resume);
   }
 
-  void on_request(Passage& passage, Message& request) override {
-    const std::string_view prefix = passage.prefix();
-    if (!may_pass(passage, request)) return;
+  void on_request(FilterContext& context, Message& request) override {
+    const std::string_view prefix = context.prefix();
+    if (!may_pass(context, request)) return;
     visit_names(request, [&](const Name& name) {
       // Only groups may have an empty name; others stay invalid.
       if (name.text == nullptr || name.entity == Entity::kNone) return Fate::kStays;
@@ -75,12 +75,12 @@ class PrefixFilter final : public Filter {
       request.is_changed = true;
       return Fate::kStays;
     });
-    if (passage.api == ApiKey::kProduce || passage.api == ApiKey::kFetch ||
-        passage.api == ApiKey::kShareFetch)
+    if (context.api == ApiKey::kProduce || context.api == ApiKey::kFetch ||
+        context.api == ApiKey::kShareFetch)
       return;
     request.is_changed = true;
     const auto add_prefix = [&](std::string& topic) { topic.insert(0, prefix); };
-    if (names_config_resources(passage.api)) visit_dead_letter_topics(request.root(), add_prefix);
+    if (names_config_resources(context.api)) visit_dead_letter_topics(request.root(), add_prefix);
     for_each_text(request.root(), [&](const Field& field) {
       if (is_pattern(field)) field.set(add_prefix_to_pattern(*field.text(), std::string(prefix)));
       visit_embedded_topics(field, add_prefix);
@@ -94,31 +94,31 @@ class PrefixFilter final : public Filter {
     }
   }
 
-  bool wants_response(Passage& passage) override {
-    const ApiKey api = passage.api;
-    if (!begin(passage) || api == ApiKey::kShareFetch || api == ApiKey::kShareAcknowledge ||
+  bool wants_response(FilterContext& context) override {
+    const ApiKey api = context.api;
+    if (!begin(context) || api == ApiKey::kShareFetch || api == ApiKey::kShareAcknowledge ||
         api == ApiKey::kHeartbeat)
       return false;
-    return (api != ApiKey::kProduce && api != ApiKey::kFetch) || passage.version < kRecordsByTopicId;
+    return (api != ApiKey::kProduce && api != ApiKey::kFetch) || context.version < kRecordsByTopicId;
   }
 
-  void on_response(Passage& passage, Message& response) override {
-    const std::string_view prefix = passage.prefix();
+  void on_response(FilterContext& context, Message& response) override {
+    const std::string_view prefix = context.prefix();
     response.is_changed = true;
     visit_names(response, [&](const Name& name) {
       if (name.text == nullptr || name.entity == Entity::kNone) return Fate::kStays;
       // Every group of a tenant has the prefix; an empty key may be a transactional id.
       const bool is_group = name.entity == Entity::kGroup;
-      if (name.text->empty() && (!is_group || passage.api == ApiKey::kFindCoordinator)) return Fate::kStays;
+      if (name.text->empty() && (!is_group || context.api == ApiKey::kFindCoordinator)) return Fate::kStays;
       if (!name.text->starts_with(prefix) || (!is_group && *name.text == prefix))
-        return passage.hide(name, ErrorCode::kUnknownTopicId);
+        return context.hide(name, ErrorCode::kUnknownTopicId);
       name.text->erase(0, prefix.size());
       return Fate::kStays;
     });
     const auto remove_prefix = [&](std::string& topic) {
       if (topic.starts_with(prefix)) topic.erase(0, prefix.size());
     };
-    if (names_config_resources(passage.api)) visit_dead_letter_topics(response.root(), remove_prefix);
+    if (names_config_resources(context.api)) visit_dead_letter_topics(response.root(), remove_prefix);
     for_each_text(response.root(), [&](const Field& field) {
       if (is_pattern(field)) field.set(remove_prefix_from_pattern(*field.text(), std::string(prefix)));
       if (field.name().ends_with("error_message") || field.name() == "status_detail")
@@ -126,7 +126,7 @@ class PrefixFilter final : public Filter {
       visit_embedded_topics(field, remove_prefix);
     });
     remove_prefix_from_acls(response, prefix);
-    if (passage.notes.find<ElectsAll>() == nullptr) return;
+    if (context.notes.find<ElectsAll>() == nullptr) return;
     response["replica_election_results"].for_each([](const Field& topic) {
       topic["partition_result"].keep_if([](const Field& partition) {
         return partition["error_code"].number() != protocol::wire(ErrorCode::kElectionNotNeeded);
@@ -136,35 +136,35 @@ class PrefixFilter final : public Filter {
 
  private:
   // Refuses or narrows what would reach other tenants even with the prefix.
-  static bool may_pass(Passage& passage, Message& request) {
+  static bool may_pass(FilterContext& context, Message& request) {
     std::optional<Refusal> refusal;
     if (!changes_only_named_acls(request)) {
       refusal = Refusal{ErrorCode::kClusterAuthorizationFailed,
                         "The proxy allows changes only for the name of a topic, group or transactional id.",
                         "name_prefix"};
     }
-    if (is_heartbeat_with_topics(passage.api) || passage.api == ApiKey::kListTransactions) {
+    if (is_heartbeat_with_topics(context.api) || context.api == ApiKey::kListTransactions) {
       for_each_text(request.root(), [&](const Field& field) {
         if (is_pattern(field) && !is_complete_pattern(*field.text()))
           refusal = Refusal{ErrorCode::kInvalidRegularExpression};
       });
     }
     if (elects_all(request)) {
-      if (passage.found) {
-        name_all_partitions(passage, request["topic_partitions"]);
+      if (context.found) {
+        name_all_partitions(context, request["topic_partitions"]);
       } else {
         refusal = Refusal{ErrorCode::kRequestTimedOut, "The proxy cannot list the tenant's partitions."};
       }
     }
-    if (refusal) passage.refuse_all(*refusal);
+    if (refusal) context.refuse_all(*refusal);
     return !refusal;
   }
 
-  static void name_all_partitions(Passage& passage, const Field& topics) {
-    passage.notes.get<ElectsAll>();
+  static void name_all_partitions(FilterContext& context, const Field& topics) {
+    context.notes.get<ElectsAll>();
     topics.reset();
-    for (const FoundTopic& found : passage.found.value_or(std::vector<FoundTopic>())) {
-      const auto own = passage.own_name(found.name);
+    for (const FoundTopic& found : context.found.value_or(std::vector<FoundTopic>())) {
+      const auto own = context.own_name(found.name);
       if (!own) continue;
       const Field topic = topics.add();
       topic["topic"].set(*own);

@@ -14,17 +14,17 @@ namespace {
 struct TimeOfTurn {
   std::chrono::nanoseconds used{0};
 };
-constexpr std::chrono::milliseconds kTimeOfTurnMax(20);
+constexpr std::chrono::milliseconds kMaxTimeOfTurn(20);
 
-// A note of a passage.
+// A note of a context.
 struct HasLongWork {};
 
 }  // namespace
 
-RecordsAt::RecordsAt(const Passage& passage, const Field& partition) {
+RecordsAt::RecordsAt(const FilterContext& context, const Field& partition) {
   const Payload* payload = partition["records"].records();
   if (payload == nullptr || payload->empty()) return;
-  start = static_cast<std::size_t>(payload->contiguous().data() - passage.frame.data());
+  start = static_cast<std::size_t>(payload->contiguous().data() - context.frame.data());
   size = payload->size();
 }
 
@@ -34,21 +34,21 @@ RecordWork::RecordWork(std::size_t quick_bytes, std::size_t full_bytes)
       threads_(work::kProxyRecords.with_threads(
           std::clamp<std::size_t>(usable_processors() / 2, 1, LargeWork::limits_of_machine().large_turns))) {}
 
-bool RecordWork::run(Passage& passage, const Resume& resume, Job job) {
+bool RecordWork::run(FilterContext& context, const Resume& resume, Job job) {
   const auto began = std::chrono::steady_clock::now();
-  if (passage.frame.size() <= quick_bytes_ && passage.notes.find<HasLongWork>() == nullptr &&
-      job(passage.frame, Allowance::quick(quick_bytes_))) {
-    auto& used = passage.client->notes.get<TimeOfTurn>().used;
+  if (context.frame.size() <= quick_bytes_ && context.notes.find<HasLongWork>() == nullptr &&
+      job(context.frame, Allowance::quick(quick_bytes_))) {
+    auto& used = context.client->notes.get<TimeOfTurn>().used;
     used += std::chrono::steady_clock::now() - began;
-    if (used < kTimeOfTurnMax) return false;
+    if (used < kMaxTimeOfTurn) return false;
     used = {};
     resume();  // after the other connections of this thread
     return true;
   }
-  passage.notes.get<HasLongWork>();
-  passage.is_waiting = true;
-  threads_.run([this, weak = passage.weak_from_this(), resume, job = std::move(job),
-                frame = Buffer(passage.frame.begin(), passage.frame.end())]() mutable {
+  context.notes.get<HasLongWork>();
+  context.is_waiting = true;
+  threads_.run([this, weak = context.weak_from_this(), resume, job = std::move(job),
+                frame = Buffer(context.frame.begin(), context.frame.end())]() mutable {
     const auto waiting = weak.lock();
     if (!waiting || is_stopping_) return;
     job(std::exchange(frame, {}), Allowance::full(full_bytes_));

@@ -15,7 +15,7 @@ namespace barnabas::proxy {
 // Where the records of a partition are in their frame. Unlike a Field, it stays valid while a message waits.
 struct RecordsAt {
   // No filter has replaced the records yet.
-  RecordsAt(const Passage& passage, const Field& partition);
+  RecordsAt(const FilterContext& context, const Field& partition);
 
   ByteView in(ByteView frame) const { return frame.subspan(start, size); }
   auto operator<=>(const RecordsAt&) const = default;
@@ -27,16 +27,16 @@ struct RecordsAt {
 class RecordWork {
  public:
   // Returns false if the allowance is spent. It may run twice and on any thread, so it changes only notes of
-  // the passage, to which it has references.
+  // the context, to which it has references.
   using Job = std::function<bool(ByteView frame, Allowance allowance)>;
 
-  // The sizes of the two allowances. The first is less than a quarter of kUnpackedBytesMax.
-  explicit RecordWork(std::size_t quick_bytes, std::size_t full_bytes = kUnpackedBytesMax);
+  // The sizes of the two allowances. The first is less than a quarter of kMaxUnpackedBytes.
+  explicit RecordWork(std::size_t quick_bytes, std::size_t full_bytes = kMaxUnpackedBytes);
   ~RecordWork() { is_stopping_ = true; }
 
   // Tries the job with a quick allowance, and then with the full one on another thread. Returns as
   // Filter::waits() does.
-  bool run(Passage& passage, const Resume& resume, Job job);
+  bool run(FilterContext& context, const Resume& resume, Job job);
 
  private:
   const std::size_t quick_bytes_, full_bytes_;

@@ -104,8 +104,8 @@ Field answers_in(Message& response) {
 // Some producers read only one entry for each topic of a Produce response.
 void merge_partitions(const Field& topics, const Field& refused) {
   // The refusals of one topic follow each other, and a request has few topics that pass.
-  constexpr std::size_t kSearchedMax = 1000;
-  for (std::size_t back = 1; back <= std::min(topics.size(), kSearchedMax); ++back) {
+  constexpr std::size_t kMaxSearched = 1000;
+  for (std::size_t back = 1; back <= std::min(topics.size(), kMaxSearched); ++back) {
     const Field topic = topics.item(topics.size() - back);
     if (topic["name"].view() != refused["name"].view() ||
         *topic["topic_id"].id() != *refused["topic_id"].id())

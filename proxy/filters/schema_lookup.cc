@@ -22,14 +22,14 @@ client::FromRegistry<serde::SchemaPtr> SchemaLookup::ask(const SchemaName& name)
   const auto found = registry_.by_frame(frame, name.subject);
   if (!found) return unexpected(found.error());
   const ExclusiveLock lock(mutex_);
-  if (known_.size() >= kKnownMax) known_.clear();
+  if (known_.size() >= kMaxKnown) known_.clear();
   return known_[name] = found->schema;
 }
 
-void SchemaLookup::find(Passage& passage, std::set<SchemaName> names, std::shared_ptr<FoundSchemas> found,
-                        Resume resume) {
-  passage.is_waiting = true;
-  threads_.run([this, waiting = passage.shared_from_this(), names = std::move(names),
+void SchemaLookup::find(FilterContext& context, std::set<SchemaName> names,
+                        std::shared_ptr<FoundSchemas> found, Resume resume) {
+  context.is_waiting = true;
+  threads_.run([this, waiting = context.shared_from_this(), names = std::move(names),
                 found = std::move(found), resume = std::move(resume),
                 arrived = std::chrono::steady_clock::now()] {
     for (auto name = names.begin(); name != names.end() && !is_stopping_; ++name) {

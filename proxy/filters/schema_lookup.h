@@ -31,11 +31,12 @@ class SchemaLookup {
   serde::SchemaPtr known(const SchemaName& name) const;
   // Begins a lookup, as Filter::waits() does. `found` is complete before `resume` is called; it lacks the
   // names after one without a definite answer. An error about a schema is newer than this call.
-  void find(Passage& passage, std::set<SchemaName> names, std::shared_ptr<FoundSchemas> found, Resume resume);
+  void find(FilterContext& context, std::set<SchemaName> names, std::shared_ptr<FoundSchemas> found,
+            Resume resume);
 
  private:
   // Beyond this, all are forgotten and looked up again.
-  static constexpr std::size_t kKnownMax = 10'000;
+  static constexpr std::size_t kMaxKnown = 10'000;
 
   client::FromRegistry<serde::SchemaPtr> ask(const SchemaName& name);
 

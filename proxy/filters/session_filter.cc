@@ -17,12 +17,12 @@ class OpenSessions {
   bool has(const std::string& key) const { return std::ranges::find(keys_, key) != keys_.end(); }
   void add(std::string key) {
     if (has(key)) return;
-    if (keys_.size() == kSessionsMax) keys_.pop_front();
+    if (keys_.size() == kMaxSessions) keys_.pop_front();
     keys_.push_back(std::move(key));
   }
 
  private:
-  static constexpr std::size_t kSessionsMax = 64;
+  static constexpr std::size_t kMaxSessions = 64;
   std::deque<std::string> keys_;
 };
 
@@ -30,17 +30,17 @@ struct OpensSession {};
 
 class SessionFilter final : public Filter {
  public:
-  bool begin(Passage& passage) override {
-    return passage.api == ApiKey::kFetch || passage.api == ApiKey::kShareFetch;
+  bool begin(FilterContext& context) override {
+    return context.api == ApiKey::kFetch || context.api == ApiKey::kShareFetch;
   }
 
-  void on_request(Passage& passage, Message& request) override {
-    OpenSessions& sessions = passage.client->notes.get<OpenSessions>();
-    if (passage.api == ApiKey::kShareFetch) {
+  void on_request(FilterContext& context, Message& request) override {
+    OpenSessions& sessions = context.client->notes.get<OpenSessions>();
+    if (context.api == ApiKey::kShareFetch) {
       const std::int64_t epoch = request["share_session_epoch"].number();
       std::string key = concat(request["group_id"].view(), '\0', request["member_id"].view());
       if (epoch > kOpens && !sessions.has(key))
-        passage.refuse_all({protocol::ErrorCode::kShareSessionNotFound});
+        context.refuse_all({protocol::ErrorCode::kShareSessionNotFound});
       if (epoch == kOpens) sessions.add(std::move(key));
       return;
     }
@@ -48,21 +48,23 @@ class SessionFilter final : public Filter {
     const bool is_own = id.number() == 0 || sessions.has(std::to_string(id.number()));
     if (epoch.number() != kOpens && epoch.number() != kWithoutSession) {
       // The client then names all its topics again.
-      if (!is_own || passage.has_refused_items())
-        passage.refuse_all({protocol::ErrorCode::kFetchSessionIdNotFound});
+      if (!is_own || context.has_refused_items())
+        context.refuse_all({protocol::ErrorCode::kFetchSessionIdNotFound});
       return;
     }
     if (!is_own) {
       id.set(0);  // the broker would close that session
       request.is_changed = true;
     }
-    if (passage.has_refused_items()) epoch.set(kWithoutSession);
-    if (epoch.number() == kOpens) passage.notes.get<OpensSession>();
+    if (context.has_refused_items()) epoch.set(kWithoutSession);
+    if (epoch.number() == kOpens) context.notes.get<OpensSession>();
   }
 
-  bool wants_response(Passage& passage) override { return passage.notes.find<OpensSession>() != nullptr; }
-  void on_response(Passage& passage, Message& response) override {
-    passage.client->notes.get<OpenSessions>().add(std::to_string(response["session_id"].number()));
+  bool wants_response(FilterContext& context) override {
+    return context.notes.find<OpensSession>() != nullptr;
+  }
+  void on_response(FilterContext& context, Message& response) override {
+    context.client->notes.get<OpenSessions>().add(std::to_string(response["session_id"].number()));
   }
 
  private:

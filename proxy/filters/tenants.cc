@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::string_view kUserMark = "{user}";
 constexpr std::string_view kUserType = "User:";
-constexpr std::size_t kPrefixMax = 100;
+constexpr std::size_t kMaxPrefix = 100;
 constexpr std::string_view kTopicsOfKafka[] = {"__consumer_offsets", "__transaction_state",
                                                "__share_group_state", "__cluster_metadata"};
 
@@ -27,7 +27,7 @@ std::string common_start(std::string_view prefix) {
 
 // Without separators, so that the prefix of one user is not the start of another one's.
 bool fits_into_prefix(std::string_view user) {
-  return !user.empty() && user.size() <= kPrefixMax && std::ranges::all_of(user, [](char letter) {
+  return !user.empty() && user.size() <= kMaxPrefix && std::ranges::all_of(user, [](char letter) {
     return is_topic_letter(letter) && !is_separator(letter);
   });
 }
@@ -51,8 +51,8 @@ Result<TenantRule, std::string> parse_tenant_rule(std::string_view text) {
 }
 
 std::string check_prefix(std::string_view prefix) {
-  if (prefix.size() > kPrefixMax || !std::ranges::all_of(prefix, is_topic_letter))
-    return concat("'", prefix, "' may have up to ", kPrefixMax, " letters, digits, '.', '_' and '-'");
+  if (prefix.size() > kMaxPrefix || !std::ranges::all_of(prefix, is_topic_letter))
+    return concat("'", prefix, "' may have up to ", kMaxPrefix, " letters, digits, '.', '_' and '-'");
   for (const std::string_view topic : kTopicsOfKafka)
     if (!prefix.empty() && topic.starts_with(prefix))
       return concat("'", prefix, "' would give the tenant the topic ", topic);

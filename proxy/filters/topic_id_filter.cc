@@ -13,42 +13,42 @@ class TopicIdFilter final : public Filter {
   explicit TopicIdFilter(TopicLookup& topics) : topics_(topics) {}
 
   // Members have the ids in their heartbeats from their coordinator.
-  bool begin(Passage& passage) override {
-    return dispatch::facts_of(passage.api).topic && !is_heartbeat_with_topics(passage.api);
+  bool begin(FilterContext& context) override {
+    return dispatch::facts_of(context.api).topic && !is_heartbeat_with_topics(context.api);
   }
 
-  bool waits(Passage& passage, Message& message, const Resume& resume) override {
+  bool waits(FilterContext& context, Message& message, const Resume& resume) override {
     // The response to Metadata has the names.
-    return passage.api != ApiKey::kMetadata && topics_.find_ids(passage, message, resume);
+    return context.api != ApiKey::kMetadata && topics_.find_ids(context, message, resume);
   }
 
-  void on_request(Passage& passage, Message& request) override {
+  void on_request(FilterContext& context, Message& request) override {
     visit_names(request, [&](const Name& name) {
       if (name.id == nullptr || name.is_forgotten()) return Fate::kStays;
-      if (passage.api == ApiKey::kMetadata) {
-        passage.asks_by_id = true;
+      if (context.api == ApiKey::kMetadata) {
+        context.asks_by_id = true;
         return Fate::kStays;
       }
       if (name.text != nullptr)
-        return passage.refuse(name,
+        return context.refuse(name,
                               {protocol::ErrorCode::kInvalidRequest, "A topic has both a name and an id."});
-      return topics_.name_of(passage, name) ? Fate::kStays
-                                            : passage.refuse(name, {protocol::ErrorCode::kUnknownTopicId});
+      return topics_.name_of(context, name) ? Fate::kStays
+                                            : context.refuse(name, {protocol::ErrorCode::kUnknownTopicId});
     });
   }
 
   // Those that have names with their ids, and those with ids that the client has not asked for.
-  bool wants_response(Passage& passage) override {
-    return passage.api == ApiKey::kMetadata || passage.api == ApiKey::kDescribeTopicPartitions ||
-           passage.api == ApiKey::kOffsetFetch || passage.api == ApiKey::kConsumerGroupHeartbeat;
+  bool wants_response(FilterContext& context) override {
+    return context.api == ApiKey::kMetadata || context.api == ApiKey::kDescribeTopicPartitions ||
+           context.api == ApiKey::kOffsetFetch || context.api == ApiKey::kConsumerGroupHeartbeat;
   }
 
-  void on_response(Passage& passage, Message& response) override {
+  void on_response(FilterContext& context, Message& response) override {
     visit_names(response, [&](const Name& name) {
       if (name.id == nullptr) return Fate::kStays;
       if (name.text != nullptr && name.item["error_code"].number() == 0)
-        topics_.learn(*name.id, concat(passage.prefix(), *name.text));
-      return passage.api != ApiKey::kOffsetFetch || topics_.name_of(passage, name) ? Fate::kStays
+        topics_.learn(*name.id, concat(context.prefix(), *name.text));
+      return context.api != ApiKey::kOffsetFetch || topics_.name_of(context, name) ? Fate::kStays
                                                                                    : Fate::kLeaves;
     });
   }

@@ -26,23 +26,23 @@ class TopicLookup : public std::enable_shared_from_this<TopicLookup> {
 
   client::Sender* own_client() const { return own_client_ ? own_client_() : nullptr; }
   void learn(const Uuid& id, std::string name);
-  // The name of a topic for the passage's client; nullopt if its id is unknown or not the tenant's.
-  std::optional<std::string> name_of(const Passage& passage, const Name& topic) const;
+  // The name of a topic for the context's client; nullopt if its id is unknown or not the tenant's.
+  std::optional<std::string> name_of(const FilterContext& context, const Name& topic) const;
 
   // Those in `message` that have no name and are not known yet.
-  bool find_ids(Passage& passage, Message& message, const Resume& resume);
-  // These two set Passage::found, sorted by name. `names` are the client's.
-  bool find_names(Passage& passage, const std::vector<std::string>& names, const Resume& resume);
-  bool find_all(Passage& passage, const Resume& resume);
+  bool find_ids(FilterContext& context, Message& message, const Resume& resume);
+  // These two set FilterContext::found, sorted by name. `names` are the client's.
+  bool find_names(FilterContext& context, const std::vector<std::string>& names, const Resume& resume);
+  bool find_all(FilterContext& context, const Resume& resume);
   // After find_names(); nullopt if the upstream has not said.
-  static std::optional<bool> exists(const Passage& passage, std::string_view name);
+  static std::optional<bool> exists(const FilterContext& context, std::string_view name);
 
  private:
   // Beyond this, all are forgotten and looked up again.
-  static constexpr std::size_t kTopicsMax = 1'000'000;
+  static constexpr std::size_t kMaxTopics = 1'000'000;
 
   bool knows(const Uuid& id) const;
-  bool find(Passage& passage, const std::vector<Uuid>& ids, const std::vector<std::string>& names,
+  bool find(FilterContext& context, const std::vector<Uuid>& ids, const std::vector<std::string>& names,
             const Resume& resume);
 
   const OwnClient own_client_;

@@ -13,8 +13,8 @@ namespace {
 const Logger trace_logger("proxy.trace");
 
 // Longer requests and responses pass as they arrive; their line has no names or errors.
-constexpr std::size_t kTracedBytesMax = 1024 * 1024;
-constexpr std::size_t kTracedTopicsMax = 100;
+constexpr std::size_t kMaxTracedBytes = 1024 * 1024;
+constexpr std::size_t kMaxTracedTopics = 100;
 
 struct Traced {
   std::int64_t began_ns = 0;
@@ -30,18 +30,18 @@ class TraceFilter final : public Filter {
   TraceFilter(std::string cluster, const std::atomic<bool>& is_on, const Clock& clock)
       : cluster_(std::move(cluster)), is_on_(is_on), clock_(clock) {}
 
-  bool begin(Passage& passage) override {
-    if (!is_on_ || !passage.client->live) return false;
-    passage.notes.get<Traced>().began_ns = clock_.monotonic_ns();
-    return passage.request_bytes <= kTracedBytesMax;
+  bool begin(FilterContext& context) override {
+    if (!is_on_ || !context.client->live) return false;
+    context.notes.get<Traced>().began_ns = clock_.monotonic_ns();
+    return context.request_bytes <= kMaxTracedBytes;
   }
 
-  void on_request(Passage& passage, Message& request) override {
-    Traced& traced = passage.notes.get<Traced>();
+  void on_request(FilterContext& context, Message& request) override {
+    Traced& traced = context.notes.get<Traced>();
     traced.group = request["group_id"].view();
     traced.transactional_id = request["transactional_id"].view();
     visit_names(request, [&topics = traced.topics](const Name& name) {
-      if (name.entity != protocol::Entity::kTopic || name.is_forgotten() || topics.size() == kTracedTopicsMax)
+      if (name.entity != protocol::Entity::kTopic || name.is_forgotten() || topics.size() == kMaxTracedTopics)
         return Fate::kStays;
       std::string topic = name.text != nullptr ? *name.text : name.id->to_string();
       if (std::ranges::find(topics, topic) == topics.end()) topics.push_back(std::move(topic));
@@ -49,41 +49,41 @@ class TraceFilter final : public Filter {
     });
   }
 
-  bool wants_response(Passage& passage) override {
-    auto* traced = passage.notes.find<Traced>();
+  bool wants_response(FilterContext& context) override {
+    auto* traced = context.notes.find<Traced>();
     if (traced == nullptr) return false;
     traced->upstream_ns = clock_.monotonic_ns() - traced->began_ns;
-    return passage.response_bytes <= kTracedBytesMax;
+    return context.response_bytes <= kMaxTracedBytes;
   }
 
-  void on_response(Passage& passage, Message& response) override {
-    for_each_error(response.root(), [&errors = passage.notes.get<Traced>().errors](const Field& error) {
+  void on_response(FilterContext& context, Message& response) override {
+    for_each_error(response.root(), [&errors = context.notes.get<Traced>().errors](const Field& error) {
       ++errors[static_cast<std::int16_t>(error.number())];
     });
   }
 
-  void end(Passage& passage) override {
-    const auto* traced = passage.notes.find<Traced>();
+  void end(FilterContext& context) override {
+    const auto* traced = context.notes.find<Traced>();
     if (traced == nullptr) return;
     const auto in_ms = [](std::int64_t ns) { return static_cast<double>(ns / 1000) / 1000; };
-    const LiveConnection::Names names = passage.client->live->names();
-    const std::string_view api = passage.api_name();
+    const LiveConnection::Names names = context.client->live->names();
+    const std::string_view api = context.api_name();
     json::Value line{{"cluster", cluster_},
                      {"client", names.client},
-                     {"principal", passage.who.principal},
+                     {"principal", context.who.principal},
                      {"client_id", names.client_id},
                      {"upstream", names.upstream},
-                     {"api", api.empty() ? std::to_string(static_cast<int>(passage.api)) : std::string(api)},
-                     {"version", passage.version}};
+                     {"api", api.empty() ? std::to_string(static_cast<int>(context.api)) : std::string(api)},
+                     {"version", context.version}};
     if (!traced->topics.empty()) line["topics"] = traced->topics;
     if (!traced->group.empty()) line["group"] = traced->group;
     if (!traced->transactional_id.empty()) line["transactional_id"] = traced->transactional_id;
-    line["request_bytes"] = passage.request_bytes;
-    line["response_bytes"] = passage.response_bytes;
+    line["request_bytes"] = context.request_bytes;
+    line["response_bytes"] = context.response_bytes;
     for (const auto& [code, count] : traced->errors)
       line["errors"][std::string(protocol::error_name(protocol::error_from_wire(code)))] = count;
     line["upstream_ms"] = in_ms(traced->upstream_ns);
-    line["total_ms"] = in_ms(passage.response_bytes == 0 ? 0 : clock_.monotonic_ns() - traced->began_ns);
+    line["total_ms"] = in_ms(context.response_bytes == 0 ? 0 : clock_.monotonic_ns() - traced->began_ns);
     trace_logger.info(json::print(line));
   }
 

@@ -16,9 +16,9 @@
 namespace barnabas::proxy {
 namespace {
 
-constexpr std::size_t kValidatedBytesMax = std::size_t{128} << 20;  // of a request, decompressed
-constexpr std::size_t kJsonValuesMax = 2'000'000;                   // in one key or value
-constexpr std::size_t kLookedUpSchemasMax = 100;                    // for one request
+constexpr std::size_t kMaxValidatedBytes = std::size_t{128} << 20;  // of a request, decompressed
+constexpr std::size_t kMaxJsonValues = 2'000'000;                   // in one key or value
+constexpr std::size_t kMaxLookedUpSchemas = 100;                    // for one request
 
 // What is wrong with the records of a partition.
 struct Flaw {
@@ -44,15 +44,15 @@ struct Validation {
 
 // A parsed value takes up to fifty times the memory of its text. An empty array or object counts twice.
 bool has_too_many_values(std::string_view json) {
-  if (json.size() <= kJsonValuesMax) return false;
+  if (json.size() <= kMaxJsonValues) return false;
   std::size_t count = 0;
   bool is_quoted = false;
-  for (std::size_t at = 0; at < json.size() && count <= kJsonValuesMax; ++at) {
+  for (std::size_t at = 0; at < json.size() && count <= kMaxJsonValues; ++at) {
     if (json[at] == '"') is_quoted = !is_quoted;
     if (!is_quoted && (json[at] == ',' || json[at] == '[' || json[at] == '{')) ++count;
     if (json[at] == '\\') ++at;
   }
-  return count > kJsonValuesMax;
+  return count > kMaxJsonValues;
 }
 
 class ValidationFilter final : public Filter {
@@ -66,12 +66,12 @@ class ValidationFilter final : public Filter {
       schemas_.emplace(client::registry_transport(settings.schema_registry).value());
   }
 
-  bool begin(Passage& passage) override { return passage.api == protocol::ApiKey::kProduce; }
+  bool begin(FilterContext& context) override { return context.api == protocol::ApiKey::kProduce; }
 
   // Records are read a second time only after a lookup of schemas.
   bool waits_in_steps() const override { return true; }
-  bool waits(Passage& passage, Message& request, const Resume& resume) override {
-    Validation& state = passage.notes.get<Validation>();
+  bool waits(FilterContext& context, Message& request, const Resume& resume) override {
+    Validation& state = context.notes.get<Validation>();
     const auto check = [this, &state](ByteView frame, Allowance allowance) {
       for (auto& [at, part] : state.parts)
         part.flaw = check_batches(state, at.in(frame), *part.topic, *part.rule, allowance);
@@ -81,36 +81,36 @@ class ValidationFilter final : public Filter {
       const auto add = [&](const Name& name, const std::string& topic, const ValidationRule& rule) {
         const Validation::Part part{&*state.topics.insert(topic).first, &rule};
         name.item["partition_data"].for_each(
-            [&](const Field& partition) { state.parts[{passage, partition}] = part; });
+            [&](const Field& partition) { state.parts[{context, partition}] = part; });
         return Fate::kStays;
       };
-      for_each_ruled(passage, request, add);
-      if (!state.parts.empty() && work_.run(passage, resume, check)) return true;
+      for_each_ruled(context, request, add);
+      if (!state.parts.empty() && work_.run(context, resume, check)) return true;
     }
     if (!state.missing.empty()) {
       state.found = std::make_shared<FoundSchemas>();
-      schemas_->find(passage, std::exchange(state.missing, {}), state.found, resume);
+      schemas_->find(context, std::exchange(state.missing, {}), state.found, resume);
       return true;
     }
-    return state.found && !std::exchange(state.has_checked_again, true) && work_.run(passage, resume, check);
+    return state.found && !std::exchange(state.has_checked_again, true) && work_.run(context, resume, check);
   }
 
-  void on_request(Passage& passage, Message& request) override {
-    const auto parts = std::exchange(passage.notes.get<Validation>().parts, {});
+  void on_request(FilterContext& context, Message& request) override {
+    const auto parts = std::exchange(context.notes.get<Validation>().parts, {});
     const auto flaw_of = [&](const Field& partition) -> std::optional<Flaw> {
       // Another request may have found the name for the topic's id meanwhile.
-      const auto part = parts.find({passage, partition});
+      const auto part = parts.find({context, partition});
       if (part == parts.end()) return Flaw{"The topic has not been looked up yet.", -1, true};
       return part->second.flaw;
     };
-    for_each_ruled(passage, request,
+    for_each_ruled(context, request,
                    [&](const Name& name, const std::string& topic, const ValidationRule& rule) {
                      const Field partitions = name.item["partition_data"];
                      if (partitions.size() == 0) return Fate::kStays;
                      partitions.keep_if([&](const Field& partition) {
                        const auto flaw = flaw_of(partition);
-                       if (!flaw || refuse(passage, request, name, partition,
-                                           refusal_of(passage, *flaw, topic, rule), *flaw) == Fate::kStays)
+                       if (!flaw || refuse(context, request, name, partition,
+                                           refusal_of(context, *flaw, topic, rule), *flaw) == Fate::kStays)
                          return true;
                        request.is_changed = true;
                        return false;
@@ -123,10 +123,10 @@ class ValidationFilter final : public Filter {
   using Visit = FunctionRef<Fate(const Name&, const std::string& topic, const ValidationRule&)>;
 
   // The first rule for a topic applies.
-  void for_each_ruled(Passage& passage, Message& request, Visit visit) const {
+  void for_each_ruled(FilterContext& context, Message& request, Visit visit) const {
     visit_names(request, [&](const Name& name) {
       if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
-      const auto topic = topics_.name_of(passage, name);
+      const auto topic = topics_.name_of(context, name);
       const auto rule = std::ranges::find_if(
           rules_, [&](const ValidationRule& one) { return topic && matches(one.topic, *topic); });
       if (rule == rules_.end() || (rule->key == Demand::kAny && rule->value == Demand::kAny))
@@ -135,9 +135,9 @@ class ValidationFilter final : public Filter {
     });
   }
 
-  Refusal refusal_of(const Passage& passage, const Flaw& flaw, const std::string& topic,
+  Refusal refusal_of(const FilterContext& context, const Flaw& flaw, const std::string& topic,
                      const ValidationRule& rule) const {
-    const EncryptRule* encrypted = encryption_.rule_for(concat(passage.prefix(), topic), prefixes_);
+    const EncryptRule* encrypted = encryption_.rule_for(concat(context.prefix(), topic), prefixes_);
     const bool is_secret = flaw.may_quote && encrypted != nullptr && !encrypted->key.empty();
     // Producers repeat a batch after NOT_ENOUGH_REPLICAS, and know that it was not written.
     return {
@@ -150,14 +150,14 @@ class ValidationFilter final : public Filter {
         .logged = is_secret ? "A record is invalid. The reason is not logged for an encrypted topic." : ""};
   }
 
-  static Fate refuse(Passage& passage, const Message& request, const Name& name, const Field& partition,
+  static Fate refuse(FilterContext& context, const Message& request, const Name& name, const Field& partition,
                      const Refusal& why, const Flaw& flaw) {
     constexpr std::int16_t kFirstWithRecordErrors = 8;
-    const Fate fate = passage.refuse_partition(name, partition, why);
-    if (fate == Fate::kLeaves && flaw.may_pass) await_batch(passage, name, partition);
+    const Fate fate = context.refuse_partition(name, partition, why);
+    if (fate == Fate::kLeaves && flaw.may_pass) await_batch(context, name, partition);
     if (fate == Fate::kLeaves && !flaw.may_pass && flaw.record >= 0 &&
         request.version >= kFirstWithRecordErrors) {
-      const Field error = passage.last_refused["partition_responses"].item(0)["record_errors"].add();
+      const Field error = context.last_refused["partition_responses"].item(0)["record_errors"].add();
       error["batch_index"].set(flaw.record);
       error["batch_index_error_message"].set(flaw.message);
     }
@@ -206,13 +206,13 @@ class ValidationFilter final : public Filter {
     if (demand == Demand::kJson && has_too_many_values(as_text(*bytes))) return Flaw{kTooMany};
     if (demand == Demand::kJson)
       return flaw_in(
-          json::parse(as_text(*bytes), {.depth_max = serde::kMostDepth, .refuses_duplicates = false}));
+          json::parse(as_text(*bytes), {.depth_max = serde::kMaxDepth, .refuses_duplicates = false}));
     const auto frame = client::frame_in(record, is_key);
     if (!frame) return Flaw{frame.error()};
     const SchemaName name{client::subject_of(topic, is_key), frame->id, frame->guid};
     serde::SchemaPtr schema = schemas_->known(name);
     if (!schema && !state.found) {
-      if (state.missing.size() < kLookedUpSchemasMax) state.missing.insert(name);
+      if (state.missing.size() < kMaxLookedUpSchemas) state.missing.insert(name);
       return std::nullopt;
     }
     if (!schema) {
@@ -233,7 +233,7 @@ class ValidationFilter final : public Filter {
   const std::vector<std::string> prefixes_;
   TopicLookup& topics_;
   std::optional<SchemaLookup> schemas_;
-  RecordWork work_{2 << 20, kValidatedBytesMax};
+  RecordWork work_{2 << 20, kMaxValidatedBytes};
 };
 
 }  // namespace

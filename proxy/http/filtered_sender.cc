@@ -43,7 +43,7 @@ struct FilteredSender::Errand : std::enable_shared_from_this<Errand> {
   std::int16_t version = 0;
   Buffer request;  // as a frame
   std::size_t body_at = 0;
-  std::shared_ptr<Passage> passage;
+  std::shared_ptr<FilterContext> context;
   std::optional<Filtered> filtered;  // once the filters have decided
   std::optional<client::Error> error;
   Buffer response;  // as a frame
@@ -113,28 +113,28 @@ void FilteredSender::Errand::encode(std::int16_t chosen) {
   call->encode(writer, version);
   if (writer.failed()) error = {client::Error::Kind::kUnsupportedVersion, writer.error()};
   request = writer.finish().to_buffer();
-  passage = sender->filters_->begin(sender->client_, header.request_api_key, version, request.size());
+  context = sender->filters_->begin(sender->client_, header.request_api_key, version, request.size());
 }
 
 bool FilteredSender::Errand::write(protocol::Writer& writer, std::int16_t chosen) {
-  if (!passage) encode(chosen);
+  if (!context) encode(chosen);
   if (chosen != version) error = {client::Error::Kind::kCannotConnect, "the broker has changed its versions"};
-  if (!error && passage->closes.empty()) {
-    if (passage->delay.count() > 0) {
-      sender->after(std::exchange(passage->delay, {}),
+  if (!error && context->closes.empty()) {
+    if (context->delay.count() > 0) {
+      sender->after(std::exchange(context->delay, {}),
                     [self = shared_from_this()](const Result<void, client::Error>&) { self->attempt(); });
       return false;
     }
-    if (!sender->filters_->admits(*passage)) {
+    if (!sender->filters_->admits(*context)) {
       error = {client::Error::Kind::kCannotConnect, "the proxy holds writes; try again later"};
       return false;
     }
-    Filtered outcome = sender->filters_->pass_request(*passage, request, then(&Errand::attempt));
+    Filtered outcome = sender->filters_->pass_request(*context, request, then(&Errand::attempt));
     if (outcome.kind == Filtered::Kind::kWaits) return false;
     filtered = std::move(outcome);
   }
-  if (!passage->closes.empty())
-    error = client::refusal(protocol::ErrorCode::kClusterAuthorizationFailed, passage->closes).error();
+  if (!context->closes.empty())
+    error = client::refusal(protocol::ErrorCode::kClusterAuthorizationFailed, context->closes).error();
   if (error || filtered->kind != Filtered::Kind::kPasses) return false;
   writer.raw(ByteView(filtered->frame.empty() ? request : filtered->frame).subspan(body_at));
   return true;
@@ -142,16 +142,16 @@ bool FilteredSender::Errand::write(protocol::Writer& writer, std::int16_t chosen
 
 void FilteredSender::Errand::take_response() {
   FilterChain& filters = *sender->filters_;
-  if (!filters.wants_response(*passage, response.size())) return deliver(std::move(response));
-  Filtered outcome = filters.pass_response(*passage, response, then(&Errand::take_response));
+  if (!filters.wants_response(*context, response.size())) return deliver(std::move(response));
+  Filtered outcome = filters.pass_response(*context, response, then(&Errand::take_response));
   if (outcome.kind == Filtered::Kind::kFails)
-    call->fail({client::Error::Kind::kMalformedResponse, passage->closes});
+    call->fail({client::Error::Kind::kMalformedResponse, context->closes});
   if (outcome.kind == Filtered::Kind::kPasses)
     deliver(std::move(outcome.frame.empty() ? response : outcome.frame));
 }
 
 void FilteredSender::Errand::deliver(Buffer frame) {
-  sender->filters_->end(*passage);
+  sender->filters_->end(*context);
   protocol::Reader reader(SharedBytes::own(std::move(frame)));
   reader.int32();
   protocol::ResponseHeader().decode(reader, protocol::response_header_version(call->api(), version));

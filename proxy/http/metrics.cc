@@ -40,10 +40,10 @@ void write_cluster(MetricsWriter& writer, const VirtualCluster& cluster) {
     counter("barnabas_proxy_compare_skipped_total", "Requests without a response of the second cluster.",
             counters.skipped.value());
   }
-  if (const Course& course = cluster.settings().course; course.gate) {
+  if (const SwitchState& switch_state = cluster.settings().switch_state; switch_state.gate) {
     writer.gauge("barnabas_proxy_holds_writes", "1 while new writes must wait.", labels,
-                 course.gate->is_closed() ? 1 : 0);
-    counter("barnabas_proxy_switches_total", "Switches to another cluster.", course.generation());
+                 switch_state.gate->is_closed() ? 1 : 0);
+    counter("barnabas_proxy_switches_total", "Switches to another cluster.", switch_state.generation());
   }
   writer.gauge("barnabas_proxy_brokers", "Known brokers.", labels,
                static_cast<double>(cluster.brokers().brokers().size()));

@@ -45,7 +45,7 @@ Json cluster_json(const VirtualCluster& cluster) {
   return {{"name", cluster.settings().name},         {"listen", cluster.settings().listen.to_string()},
           {"bootstrap_servers", std::move(servers)}, {"connections", cluster.counters().connections},
           {"faults", cluster.faults().rules()},      {"brokers", std::move(brokers)},
-          {"switch", course_json(cluster)}};
+          {"switch", switch_state_json(cluster)}};
 }
 
 Json latencies_json(const LiveConnection& connection) {

@@ -9,7 +9,7 @@
 namespace barnabas::proxy {
 namespace {
 
-constexpr std::size_t kCallersMax = 64;  // whose services are kept
+constexpr std::size_t kMaxCallers = 64;  // whose services are kept
 
 std::shared_ptr<client::RegistryClient> registry_at(const std::string& urls) {
   if (urls.empty()) return nullptr;
@@ -73,7 +73,7 @@ std::shared_ptr<services::Service> ServedCluster::service_for(const http::Reques
   if (const auto found = services_.find(caller); found != services_.end()) return found->second;
   const auto upstream = client_of(request.user);
   if (!upstream) return nullptr;
-  if (services_.size() == kCallersMax) services_.erase(services_.begin());
+  if (services_.size() == kMaxCallers) services_.erase(services_.begin());
   const auto sender = is_filtered ? filtered(upstream, who) : upstream;
   VirtualCluster& cluster = *cluster_;
   return services_[caller] = std::make_shared<services::Service>(services::ServiceParts{

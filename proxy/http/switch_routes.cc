@@ -24,22 +24,22 @@ std::string digest_of(const Translation& translation) {
   return concat(load_be<std::uint32_t>(sha256(as_bytes(text)).data()));
 }
 
-json::Value survey_json(const Survey& survey) {
-  const auto known = [&survey](std::size_t count) {
-    return survey.is_complete ? json::Value(count) : json::Value();
+json::Value cutover_check_json(const CutoverCheck& cutover_check) {
+  const auto known = [&cutover_check](std::size_t count) {
+    return cutover_check.is_complete ? json::Value(count) : json::Value();
   };
-  return {{"ready", survey.obstacle_count == 0},
-          {"nearly_ready", survey.is_nearly_ready()},
-          {"offsets", known(survey.offsets)},
-          {"offsets_left", known(survey.offsets_left)},
-          {"obstacles", survey.obstacles},
-          {"obstacle_count", survey.obstacle_count},
-          {"partitions", known(survey.partitions)},
-          {"partitions_ready", known(survey.partitions_ready)},
-          {"groups", known(survey.groups)},
-          {"groups_ready", known(survey.groups_ready)},
-          {"warnings", survey.warnings},
-          {"ignored_topics", survey.ignored_topics}};
+  return {{"ready", cutover_check.obstacle_count == 0},
+          {"nearly_ready", cutover_check.is_nearly_ready()},
+          {"offsets", known(cutover_check.offsets)},
+          {"offsets_left", known(cutover_check.offsets_left)},
+          {"obstacles", cutover_check.obstacles},
+          {"obstacle_count", cutover_check.obstacle_count},
+          {"partitions", known(cutover_check.partitions)},
+          {"partitions_ready", known(cutover_check.partitions_ready)},
+          {"groups", known(cutover_check.groups)},
+          {"groups_ready", known(cutover_check.groups_ready)},
+          {"warnings", cutover_check.warnings},
+          {"ignored_topics", cutover_check.ignored_topics}};
 }
 
 http::Response serve_hold(Proxy& proxy, const Proxy::ClusterPtr& cluster, const http::RequestPtr& request) {
@@ -48,7 +48,7 @@ http::Response serve_hold(Proxy& proxy, const Proxy::ClusterPtr& cluster, const 
   if (const auto done = proxy.hold_writes(cluster, *on); !done)
     return http::error_response(409, done.error());
   audit_change(*cluster, *request);
-  return {.status = 200, .body = json::print(course_json(*cluster))};
+  return {.status = 200, .body = json::print(switch_state_json(*cluster))};
 }
 
 http::Response serve_switch(Proxy& proxy, const Proxy::ClusterPtr& cluster, const http::RequestPtr& request) {
@@ -62,31 +62,31 @@ http::Response serve_switch(Proxy& proxy, const Proxy::ClusterPtr& cluster, cons
   const bool is_current = target->servers == running.bootstrap_servers;
   if (request->method != "PUT") {
     if (is_current) return http::error_response(409, "The cluster leads to this target already");
-    return {.status = 200, .body = json::print(survey_json(proxy.survey(*cluster, *target)))};
+    return {.status = 200, .body = json::print(cutover_check_json(proxy.cutover_check(*cluster, *target)))};
   }
-  const auto done = is_current ? Survey() : proxy.switch_cluster(cluster, *target, *force);
+  const auto done = is_current ? CutoverCheck() : proxy.switch_cluster(cluster, *target, *force);
   if (!done) return http::error_response(409, done.error());
   const auto switched = find_cluster(proxy, request);
   VirtualCluster& latest = switched ? *switched : *cluster;
   audit_change(latest, *request);
-  json::Value body = course_json(latest);
+  json::Value body = switch_state_json(latest);
   body["warnings"] = done->warnings;
   // The answer to the first request may have been lost, together with its reason to keep the hold.
-  body["keep_hold"] = is_current ? running.course.gate->is_closed() : done->keeps_hold;
+  body["keep_hold"] = is_current ? running.switch_state.gate->is_closed() : done->keeps_hold;
   body["obstacles"] = done->obstacles;
   return {.status = 200, .body = json::print(body)};
 }
 
 // Requests that block take turns on its thread, which starts with the first one.
 struct SwitchQueue {
-  static constexpr int kWaitingMax = 8;
+  static constexpr int kMaxWaiting = 8;
   std::atomic<int> waiting = 0;
   WorkQueue thread{work::kProxySwitch};
 };
 
 auto queued(const std::shared_ptr<SwitchQueue>& queue, Proxy& proxy, decltype(&serve_hold) serve) {
   return [queue, &proxy, serve](const http::RequestPtr& request, http::Responder responder) {
-    if (queue->waiting >= SwitchQueue::kWaitingMax)
+    if (queue->waiting >= SwitchQueue::kMaxWaiting)
       return responder.send(http::error_response(429, "Too many requests wait for the clusters"));
     ++queue->waiting;
     queue->thread.run(
@@ -94,7 +94,7 @@ auto queued(const std::shared_ptr<SwitchQueue>& queue, Proxy& proxy, decltype(&s
           const auto cluster = find_cluster(proxy, request);
           if (!cluster) {
             own.send(http::error_response(404, "No such cluster"));
-          } else if (!cluster->settings().course.gate) {
+          } else if (!cluster->settings().switch_state.gate) {
             own.send(http::error_response(409, "The settings of this cluster have no targets"));
           } else {
             own.send(serve(proxy, cluster, request));
@@ -106,17 +106,17 @@ auto queued(const std::shared_ptr<SwitchQueue>& queue, Proxy& proxy, decltype(&s
 
 }  // namespace
 
-json::Value course_json(const VirtualCluster& cluster) {
+json::Value switch_state_json(const VirtualCluster& cluster) {
   const ClusterSettings& running = cluster.settings();
-  const Course& course = running.course;
-  if (!course.gate) return nullptr;
-  const std::string_view closed = course.gate->is_held() ? "held" : "draining";
-  json::Value body{{"writes", course.gate->is_closed() ? closed : "open"},
-                   {"switches", course.generation()},
-                   {"translation", course.translation ? digest_of(*course.translation) : ""}};
+  const SwitchState& switch_state = running.switch_state;
+  if (!switch_state.gate) return nullptr;
+  const std::string_view closed = switch_state.gate->is_held() ? "held" : "draining";
+  json::Value body{{"writes", switch_state.gate->is_closed() ? closed : "open"},
+                   {"switches", switch_state.generation()},
+                   {"translation", switch_state.translation ? digest_of(*switch_state.translation) : ""}};
   for (const SwitchTarget& target : running.targets) {
     body["targets"].push_back(target.name);
-    if (target.servers == course.servers) body["target"] = target.name;
+    if (target.servers == switch_state.servers) body["target"] = target.name;
   }
   return body;
 }

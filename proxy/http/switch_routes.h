@@ -8,7 +8,7 @@
 namespace barnabas::proxy {
 
 // Where the cluster leads and whether its writes are held; null if it takes no part in switches.
-json::Value course_json(const VirtualCluster& cluster);
+json::Value switch_state_json(const VirtualCluster& cluster);
 // `proxy` outlives the router.
 void add_switch_routes(http::Router& router, Proxy& proxy);
 

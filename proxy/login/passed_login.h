@@ -16,7 +16,7 @@ namespace barnabas::proxy {
 // thread.
 class PassedLogin {
  public:
-  static constexpr std::size_t kFrameBytesMax = 1 << 20;
+  static constexpr std::size_t kMaxFrameBytes = 1 << 20;
 
   // "User:alice"; empty until the broker has accepted a login with a name.
   const std::string& principal() const { return principal_; }

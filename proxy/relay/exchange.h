@@ -48,7 +48,9 @@ struct Exchange {
     return passed_login && !passed_login->principal().empty() ? passed_login->principal() : kAnonymous;
   }
 
-  void take_delay(Passage& passage) { delay = std::max(delay, std::exchange(passage.delay, {})); }
+  void take_delay(FilterContext& filter_context) {
+    delay = std::max(delay, std::exchange(filter_context.delay, {}));
+  }
 
   PendingRequests pending;
   Outlet to_server;

@@ -13,7 +13,7 @@
 namespace barnabas::proxy {
 
 class FilterChain;
-class Passage;
+class FilterContext;
 
 struct PendingRequest {
   std::int16_t key = 0;
@@ -25,9 +25,9 @@ struct PendingRequest {
   bool is_of_proxy = false;         // the client gets no response; it belongs to the proxy's login
   bool is_of_passed_login = false;  // Exchange::passed_login reads the response
   Buffer answer = {};  // a response of the proxy itself, with its length; empty: the upstream responds
-  std::shared_ptr<FilterChain> filters = {};         // of the passage
-  std::shared_ptr<Passage> passage = {};             // while there are filters
-  std::unique_ptr<ChangedResponse> conversion = {};  // if the client asked in an old version
+  std::shared_ptr<FilterChain> filters = {};           // of the filter context
+  std::shared_ptr<FilterContext> filter_context = {};  // while there are filters
+  std::unique_ptr<ChangedResponse> conversion = {};    // if the client asked in an old version
 };
 
 // First in, first out. Keeps no memory while it is empty, since most connections are idle. Single-threaded.

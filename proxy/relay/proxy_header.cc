@@ -14,7 +14,7 @@ namespace barnabas::proxy {
 namespace {
 
 constexpr std::string_view kTextStart = "PROXY ";
-constexpr std::size_t kTextMax = 107;
+constexpr std::size_t kMaxText = 107;
 constexpr std::array<std::uint8_t, 12> kSignature{0x0d, 0x0a, 0x0d, 0x0a, 0x00, 0x0d,
                                                   0x0a, 0x51, 0x55, 0x49, 0x54, 0x0a};
 constexpr std::size_t kBinaryStart = 16;  // signature, command, family, length
@@ -36,9 +36,9 @@ bool begins(ByteView start, ByteView whole) {
 }
 
 ProxyHeader parse_text(ByteView start) {
-  const std::string_view text = as_text(start.first(std::min(start.size(), kTextMax)));
+  const std::string_view text = as_text(start.first(std::min(start.size(), kMaxText)));
   const auto end = text.find("\r\n");
-  if (end == std::string_view::npos) return text.size() < kTextMax ? ProxyHeader() : kInvalid;
+  if (end == std::string_view::npos) return text.size() < kMaxText ? ProxyHeader() : kInvalid;
   ProxyHeader header{.status = ProxyHeader::Status::kComplete, .bytes = end + 2};
   const std::vector<std::string> words = split(text.substr(0, end), ' ');
   if (words.size() >= 2 && words[1] == "UNKNOWN") return header;
@@ -58,7 +58,7 @@ ProxyHeader parse_binary(ByteView start) {
   if (start.size() < kBinaryStart) return {};
   const std::uint8_t command = start[12], family = start[13];
   const std::size_t length = load_be<std::uint16_t>(start.data() + 14);
-  if ((command != kLocal && command != kProxied) || kBinaryStart + length > kProxyHeaderMax) return kInvalid;
+  if ((command != kLocal && command != kProxied) || kBinaryStart + length > kMaxProxyHeader) return kInvalid;
   if (start.size() < kBinaryStart + length) return {};
   ProxyHeader header{.status = ProxyHeader::Status::kComplete, .bytes = kBinaryStart + length};
   if (command == kLocal || (family != kTcp4 && family != kTcp6)) return header;

@@ -29,13 +29,13 @@ struct ProxyHeader {
       {};  // none: the connection was not made for a client, as in a health check
 };
 
-// `start` holds the first bytes of a connection, in either version. Headers have up to kProxyHeaderMax bytes.
+// `start` holds the first bytes of a connection, in either version. Headers have up to kMaxProxyHeader bytes.
 ProxyHeader parse_proxy_header(ByteView start);
 // `version` is not kNone.
 Buffer make_proxy_header(ProxyHeaderVersion version, const ConnectionEnds& ends);
 // For a connection that is not made for a client. Empty for kNone.
 std::string make_local_header(ProxyHeaderVersion version);
 
-constexpr std::size_t kProxyHeaderMax = 4096;
+constexpr std::size_t kMaxProxyHeader = 4096;
 
 }  // namespace barnabas::proxy

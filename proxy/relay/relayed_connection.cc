@@ -27,7 +27,7 @@ constexpr std::size_t kReadBytes = 256 * 1024;
 // Reads of one socket before the thread serves other connections.
 constexpr int kReadsPerTurn = 8;
 // With more outstanding requests than this, no further ones are read.
-constexpr std::size_t kPendingMax = 1000;
+constexpr std::size_t kMaxPending = 1000;
 
 constexpr std::chrono::milliseconds kConnectTimeout(10'000);
 
@@ -111,7 +111,7 @@ void RelayedConnection::open() {
 // Takes only the header's bytes from the socket, since a TLS handshake may follow in the same packet.
 void RelayedConnection::read_header() {
   if (!open_) return;
-  std::array<std::uint8_t, kProxyHeaderMax> bytes{};
+  std::array<std::uint8_t, kMaxProxyHeader> bytes{};
   const std::size_t before = header_.size();
   const int socket = client_.watch->fd();
   const ssize_t got = ::recv(socket, bytes.data(), bytes.size() - before, MSG_PEEK | MSG_DONTWAIT);
@@ -150,7 +150,7 @@ bool RelayedConnection::may_read(const Side& side) {
   }
   if (other(side).outlet.is_blocked() || side.splitter.paused()) return false;
   if (&side == &server_) return side.splitter.wanted_bytes() <= kReadBytes || has_memory_for_response();
-  return !side.splitter.stopped() && exchange_.pending.size() < kPendingMax;
+  return !side.splitter.stopped() && exchange_.pending.size() < kMaxPending;
 }
 
 // A long response that must be collected stays with the broker while memory is exhausted. It is charged as a
@@ -193,7 +193,7 @@ void RelayedConnection::read_from(Side& side) {
       group_->bytes_in.add(static_cast<std::int64_t>(got.bytes));
       route_.context.metrics.bytes_from_clients.add(static_cast<std::int64_t>(got.bytes));
       exchange_.live->bytes_from_client.add(static_cast<std::int64_t>(got.bytes));
-    } else if (patience_ != 0) {
+    } else if (silence_timer_ != 0) {
       stop_expecting();
     }
     if (!relay(side, {room.data(), got.bytes})) return;
@@ -470,7 +470,7 @@ void RelayedConnection::connect_next(std::string_view last_error) {
   const bool has_other = route_.upstreams.has_other(broker(), route_.port, upstream_);
   network::OutgoingOptions options{.host = upstream_.host,
                                    .port = upstream_.port,
-                                   .timeout = has_other ? SilentServers::kPatience : kConnectTimeout,
+                                   .timeout = has_other ? SilentServers::kSilenceTimeout : kConnectTimeout,
                                    .dialing = route_.upstreams.dialing()};
   options.check = [self = shared_from_this()](const network::SocketAddress& to) {
     return self->open_ ? self->check_upstream(to) : std::string("the client has left");
@@ -532,7 +532,7 @@ bool RelayedConnection::avoid(const Address& server) {
 void RelayedConnection::expect_answer(const Address& server) {
   stop_expecting();
   if (!route_.upstreams.has_other(broker(), route_.port, server)) return;
-  patience_ = group_->loop().after(SilentServers::kPatience, [weak = weak_from_this(), server] {
+  silence_timer_ = group_->loop().after(SilentServers::kSilenceTimeout, [weak = weak_from_this(), server] {
     const auto self = weak.lock();
     if (!self || !self->open_ || self->exchange_.pending.empty() || self->holds_ > 0) return;
     // Other requests may take long, and so may the client to send one.
@@ -545,7 +545,7 @@ void RelayedConnection::expect_answer(const Address& server) {
 }
 
 void RelayedConnection::stop_expecting() {
-  if (patience_ != 0) group_->loop().cancel(std::exchange(patience_, 0));
+  if (silence_timer_ != 0) group_->loop().cancel(std::exchange(silence_timer_, 0));
 }
 
 // Whether the client takes the upstream for a broker that it may not be.

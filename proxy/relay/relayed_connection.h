@@ -130,7 +130,7 @@ class RelayedConnection final : public network::GroupMember,
   std::vector<Address> upstreams_;     // not tried yet, the next one last
   Address upstream_;                   // the address in use
   std::int32_t upstream_broker_ = -1;  // the broker that had it when it was connected, if known
-  TimerId patience_ = 0;               // gives the upstream up, unless it answers
+  TimerId silence_timer_ = 0;          // gives the upstream up, unless it answers
   std::shared_ptr<const UpstreamCredentials> credentials_;  // null: not chosen, or not by the client
   bool prepares_ = false;           // the next request waits for the upstream or for the proxy's login there
   std::string farewell_;            // why the connection closes after the last answer

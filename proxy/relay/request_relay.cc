@@ -27,11 +27,11 @@ using protocol::ApiKey;
 
 constexpr std::int16_t kFirstProduceWithTransactionalId = 3;
 constexpr std::int16_t kFirstApiVersionsWithSoftware = 3;
-constexpr std::size_t kLongestApiVersions = 64 * 1024;
+constexpr std::size_t kMaxApiVersions = 64 * 1024;
 // Clients are not expected to give up sooner. Watching for that costs memory and copies.
-constexpr std::chrono::milliseconds kShortestTimeout(250);
+constexpr std::chrono::milliseconds kMinTimeout(250);
 // Each pause copies the bytes behind its request. The limit credits the extra time.
-constexpr std::chrono::milliseconds kShortestThrottle(10);
+constexpr std::chrono::milliseconds kMinThrottle(10);
 
 std::int16_t key_of(ByteView head) {
   return load_be<std::int16_t>(head.data() + kApiKeyAt);
@@ -81,7 +81,7 @@ FrameAction RequestRelay::on_head(ByteView head, std::size_t size) {
     // Nothing of this request was passed on yet. Its fetch session, too, must begin again under the new
     // rules.
     is_new_ = !filters_ || (client_ && !client_->has_logged_in);
-    passage_.reset();
+    filter_context_.reset();
     waiting_.reset();
     client_.reset();
     filters_ = context_.filters.get();
@@ -109,23 +109,24 @@ FrameAction RequestRelay::on_head(ByteView head, std::size_t size) {
     return {FrameAction::Kind::kFail, 0, std::string(kUnreachable)};
   if (context_.comparison)
     context_.comparison->attend(exchange_.tap, *exchange_.live, exchange_.pending.empty());
-  if (!passage_ && (filters_->is_active() || (lasting_notes_ && awaits_batch(*lasting_notes_))))
-    begin_passage(head, size);
-  if (passage_ && !passage_->closes.empty()) return {FrameAction::Kind::kFail, 0, passage_->closes};
-  if (passage_ && passage_->drops) {
+  if (!filter_context_ && (filters_->is_active() || (lasting_notes_ && awaits_batch(*lasting_notes_))))
+    make_filter_context(head, size);
+  if (filter_context_ && !filter_context_->closes.empty())
+    return {FrameAction::Kind::kFail, 0, filter_context_->closes};
+  if (filter_context_ && filter_context_->drops) {
     drops_ = true;
-    passage_.reset();
+    filter_context_.reset();
     return {FrameAction::Kind::kSkip};
   }
-  if (passage_ && passage_->throttle.count() == 0 && !filters_->admits(*passage_))
-    passage_->throttle = kShortestTimeout;
-  if (passage_ && passage_->throttle.count() > 0) return throttle(head, size);
+  if (filter_context_ && filter_context_->throttle.count() == 0 && !filters_->admits(*filter_context_))
+    filter_context_->throttle = kMinTimeout;
+  if (filter_context_ && filter_context_->throttle.count() > 0) return throttle(head, size);
   if (key == static_cast<std::int16_t>(ApiKey::kApiVersions) && version >= kFirstApiVersionsWithSoftware) {
-    if (size > kLongestApiVersions) return {FrameAction::Kind::kFail, 0, "ApiVersions request is too long"};
+    if (size > kMaxApiVersions) return {FrameAction::Kind::kFail, 0, "ApiVersions request is too long"};
     return collect(head, size);
   }
   takes_tokens_ = key == static_cast<std::int16_t>(ApiKey::kSaslHandshake) && version == 0;
-  if (needs_conversion(key, version) || (passage_ && FilterChain::wants_request(*passage_)))
+  if (needs_conversion(key, version) || (filter_context_ && FilterChain::wants_request(*filter_context_)))
     return collect(head, size);
   const auto responds = has_response(head);
   if (!responds) return {FrameAction::Kind::kNeedMore, head.size() * 2};
@@ -148,7 +149,7 @@ std::optional<FrameAction> RequestRelay::follow_login(ByteView head, std::size_t
   const bool is_token =
       takes_tokens_ && (size < FrameSplitter::kHeadBytes || !may_be_request(key_of(head), version_of(head)));
   if (head.size() < size && login->wants(head, is_token)) {
-    if (size <= PassedLogin::kFrameBytesMax) return FrameAction{FrameAction::Kind::kNeedMore, size};
+    if (size <= PassedLogin::kMaxFrameBytes) return FrameAction{FrameAction::Kind::kNeedMore, size};
     return FrameAction{FrameAction::Kind::kFail, 0, concat("a frame of ", size, " bytes in a login")};
   }
   std::string error = login->take_request(
@@ -161,7 +162,7 @@ bool RequestRelay::note_login_sent() {
   return exchange_.passed_login && exchange_.passed_login->note_sent();
 }
 
-void RequestRelay::begin_passage(ByteView head, std::size_t size) {
+void RequestRelay::make_filter_context(ByteView head, std::size_t size) {
   const PassedLogin* const login = exchange_.passed_login.get();
   // The filters may have answered requests before the login, which the broker has never seen.
   if (login != nullptr && client_ && client_->principal != exchange_.principal()) client_.reset();
@@ -181,8 +182,8 @@ void RequestRelay::begin_passage(ByteView head, std::size_t size) {
   }
   if (login != nullptr && client_->login.empty()) client_->login = login->principal();
   note_client_id(head);
-  passage_ = filters_->begin(client_, key_of(head), version_of(head), size);
-  exchange_.take_delay(*passage_);
+  filter_context_ = filters_->begin(client_, key_of(head), version_of(head), size);
+  exchange_.take_delay(*filter_context_);
 }
 
 // A client that times out repeats its request, so the first one must not be written later. A producer with
@@ -190,11 +191,11 @@ void RequestRelay::begin_passage(ByteView head, std::size_t size) {
 FrameAction RequestRelay::throttle(ByteView head, std::size_t size) {
   const auto responds = has_response(head);
   if (!responds) return {FrameAction::Kind::kNeedMore, head.size() * 2};
-  const auto time = std::max(std::exchange(passage_->throttle, {}), kShortestThrottle);
+  const auto time = std::max(std::exchange(filter_context_->throttle, {}), kMinThrottle);
   // Enough for the five requests that a Java producer has in flight, in a buffer that grows by doubling.
   const std::size_t read_ahead = std::clamp<std::size_t>(12 * size, 1 << 20, 12 << 20);
-  exchange_.throttle = {time, *responds && time >= kShortestTimeout ? read_ahead : 0,
-                        std::move(passage_->abandon)};
+  exchange_.throttle = {time, *responds && time >= kMinTimeout ? read_ahead : 0,
+                        std::move(filter_context_->abandon)};
   exchange_.request_waits = true;
   return {FrameAction::Kind::kPause};
 }
@@ -210,18 +211,18 @@ FrameAction RequestRelay::collect(ByteView head, std::size_t size) {
     if (!converted) return {FrameAction::Kind::kFail, 0, std::move(converted.error())};
     prepared.converted = std::move(*converted);
   }
-  if (passage_) {
+  if (filter_context_) {
     const Buffer& converted = prepared.converted.frame;
     prepared.filtered =
-        filters_->pass_request(*passage_, converted.empty() ? head : converted, exchange_.resume);
-    exchange_.take_delay(*passage_);
+        filters_->pass_request(*filter_context_, converted.empty() ? head : converted, exchange_.resume);
+    exchange_.take_delay(*filter_context_);
     exchange_.request_waits = prepared.filtered.kind == Filtered::Kind::kWaits;
     if (exchange_.request_waits) {
       waiting_ = std::make_unique<Prepared>(std::move(prepared));
       return {FrameAction::Kind::kPause};
     }
     if (prepared.filtered.kind == Filtered::Kind::kFails)
-      return {FrameAction::Kind::kFail, 0, passage_->closes};
+      return {FrameAction::Kind::kFail, 0, filter_context_->closes};
   }
   prepared_ = std::make_unique<Prepared>(std::move(prepared));
   return {FrameAction::Kind::kWhole};
@@ -229,7 +230,8 @@ FrameAction RequestRelay::collect(ByteView head, std::size_t size) {
 
 void RequestRelay::on_end() {
   if (exchange_.tap) exchange_.tap->end_request();
-  if (passage_) filters_->end(*std::exchange(passage_, nullptr));  // the upstream does not respond
+  if (filter_context_)
+    filters_->end(*std::exchange(filter_context_, nullptr));  // the upstream does not respond
 }
 
 void RequestRelay::on_part(ByteView part, bool lasting) {
@@ -250,7 +252,7 @@ std::string RequestRelay::on_whole(ByteView frame, bool lasting) {
   const std::int16_t key = key_of(frame);
   const std::int16_t version = version_of(frame);
   if (!prepared_) {  // ApiVersions before the login
-    if (filters_->is_active()) begin_passage(frame, frame.size());
+    if (filters_->is_active()) make_filter_context(frame, frame.size());
     if (FrameAction action = collect(frame, frame.size()); !prepared_) return std::move(action.reason);
   }
   auto [converted, filtered] = std::move(*std::exchange(prepared_, nullptr));
@@ -275,7 +277,7 @@ std::string RequestRelay::on_whole(ByteView frame, bool lasting) {
     if (exchange_.tap) exchange_.tap->add_request(changed);
     exchange_.to_server.add_owned(std::move(changed));
   }
-  return passage_ ? passage_->closes : std::string();
+  return filter_context_ ? filter_context_->closes : std::string();
 }
 
 // Sends the filters' answer to a request that is not forwarded. Returns an error or an empty string.
@@ -349,8 +351,8 @@ void RequestRelay::expect_response(ByteView head, std::int16_t version,
                           .correlation_id = load_be<std::int32_t>(head.data() + kRequestCorrelationIdAt),
                           .received_ns = context_.clock.monotonic_ns(),
                           .is_of_passed_login = note_login_sent(),
-                          .filters = passage_ ? filters_ : nullptr,
-                          .passage = std::move(passage_),
+                          .filters = filter_context_ ? filters_ : nullptr,
+                          .filter_context = std::move(filter_context_),
                           .conversion = std::move(conversion)});
   count_request(key);
   note_client_id(head);

@@ -33,7 +33,7 @@ class RequestRelay final : public FrameVisitor {
 
   std::optional<FrameAction> follow_login(ByteView head, std::size_t size);
   bool note_login_sent();
-  void begin_passage(ByteView head, std::size_t size);
+  void make_filter_context(ByteView head, std::size_t size);
   FrameAction collect(ByteView head, std::size_t size);
   FrameAction throttle(ByteView head, std::size_t size);
   FrameAction pass_token();
@@ -47,15 +47,15 @@ class RequestRelay final : public FrameVisitor {
 
   const RelayContext& context_;
   Exchange& exchange_;
-  std::shared_ptr<FilterChain> filters_;  // of the current request
-  std::shared_ptr<Client> client_;        // for the filters, from their first request on
-  std::shared_ptr<Notes> lasting_notes_;  // of each client_
-  std::shared_ptr<Passage> passage_;      // of the current request, while there are filters
-  std::unique_ptr<Prepared> prepared_;    // from on_head() to on_whole()
-  std::unique_ptr<Prepared> waiting_;     // keeps the conversion while the filters wait
-  bool is_new_ = true;                    // as in Client
-  bool drops_ = false;                    // a fault ignores all requests from now on
-  bool takes_tokens_ = false;             // after SaslHandshake 0, frames without a header follow
+  std::shared_ptr<FilterChain> filters_;           // of the current request
+  std::shared_ptr<Client> client_;                 // for the filters, from their first request on
+  std::shared_ptr<Notes> lasting_notes_;           // of each client_
+  std::shared_ptr<FilterContext> filter_context_;  // of the current request, while there are filters
+  std::unique_ptr<Prepared> prepared_;             // from on_head() to on_whole()
+  std::unique_ptr<Prepared> waiting_;              // keeps the conversion while the filters wait
+  bool is_new_ = true;                             // as in Client
+  bool drops_ = false;                             // a fault ignores all requests from now on
+  bool takes_tokens_ = false;                      // after SaslHandshake 0, frames without a header follow
 };
 
 }  // namespace barnabas::proxy

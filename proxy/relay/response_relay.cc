@@ -25,7 +25,8 @@ FrameAction ResponseRelay::on_head(ByteView head, std::size_t size) {
     return {FrameAction::Kind::kFail, 0,
             concat("response with correlation id ", id, " instead of ", request.correlation_id)};
   }
-  const bool is_filtered = request.passage && request.filters->wants_response(*request.passage, size);
+  const bool is_filtered =
+      request.filter_context && request.filters->wants_response(*request.filter_context, size);
   if (is_filtered || request.conversion) return collect(head, size, is_filtered);
   const auto key = static_cast<protocol::ApiKey>(request.key);
   if (!may_change(key, request.version)) return {FrameAction::Kind::kPass};
@@ -43,13 +44,13 @@ FrameAction ResponseRelay::collect(ByteView head, std::size_t size, bool is_filt
   if (!rewritten) return {FrameAction::Kind::kFail, 0, std::move(rewritten.error())};
   Buffer changed = std::move(*rewritten).value_or(Buffer());
   if (is_filtered) {
-    Passage& passage = *request.passage;
+    FilterContext& filter_context = *request.filter_context;
     Filtered filtered =
-        request.filters->pass_response(passage, changed.empty() ? head : changed, exchange_.resume);
+        request.filters->pass_response(filter_context, changed.empty() ? head : changed, exchange_.resume);
     if (filtered.kind == Filtered::Kind::kWaits) return {FrameAction::Kind::kPause};
-    if (filtered.kind == Filtered::Kind::kFails) return {FrameAction::Kind::kFail, 0, passage.closes};
+    if (filtered.kind == Filtered::Kind::kFails) return {FrameAction::Kind::kFail, 0, filter_context.closes};
     if (!filtered.frame.empty()) changed = std::move(filtered.frame);
-    exchange_.take_delay(passage);
+    exchange_.take_delay(filter_context);
   }
   if (request.conversion) {
     auto converted = request.conversion->convert(changed.empty() ? head : changed);
@@ -96,7 +97,7 @@ void ResponseRelay::on_end() {
     const std::int64_t elapsed_ns = context_.clock.monotonic_ns() - request.received_ns;
     context_.metrics.of(request.key).latency.record(elapsed_ns / 1000);
     exchange_.live->record_latency(request.key, elapsed_ns / 1000);
-    if (request.passage) request.filters->end(*request.passage);
+    if (request.filter_context) request.filters->end(*request.filter_context);
   }
   while (!exchange_.pending.empty() && !exchange_.pending.front().answer.empty())
     exchange_.to_client.add_copy(exchange_.pending.pop().answer);

@@ -42,7 +42,7 @@ std::string name_in_hello(ByteView hello) {
 }  // namespace
 
 std::optional<std::string> server_name_in(ByteView start) {
-  ByteView rest = start.first(std::min(start.size(), kHelloBytesMax));
+  ByteView rest = start.first(std::min(start.size(), kMaxHelloBytes));
   if (!rest.empty() && rest[0] != kHandshakeRecord) {
     const ProxyHeader header = parse_proxy_header(rest);
     if (header.status == ProxyHeader::Status::kInvalid) return "";
@@ -57,7 +57,7 @@ std::optional<std::string> server_name_in(ByteView start) {
     if (const auto hello = take_tls_field(message, 1, 3))
       return handshake[0] == kClientHello ? name_in_hello(*hello) : "";
   }
-  if (start.size() >= kHelloBytesMax) return "";
+  if (start.size() >= kMaxHelloBytes) return "";
   return std::nullopt;
 }
 

@@ -9,10 +9,10 @@
 
 namespace barnabas::proxy {
 
-constexpr std::size_t kHelloBytesMax = 32 * 1024;
+constexpr std::size_t kMaxHelloBytes = 32 * 1024;
 
 // `start` may begin with a PROXY header. Nullopt: more bytes are needed. The name is in lower case. It is
-// empty if there is no valid one within kHelloBytesMax.
+// empty if there is no valid one within kMaxHelloBytes.
 std::optional<std::string> server_name_in(ByteView start);
 
 }  // namespace barnabas::proxy

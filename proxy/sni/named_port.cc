@@ -45,7 +45,7 @@ class NamedPort::Arrival final : public network::GroupMember,
   void on_writable() override {}
   void on_readable() override {
     if (!watch_) return;
-    std::array<std::uint8_t, kHelloBytesMax> bytes;
+    std::array<std::uint8_t, kMaxHelloBytes> bytes;
     const ssize_t got = ::recv(watch_->fd(), bytes.data(), bytes.size(), MSG_PEEK | MSG_DONTWAIT);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return open();
     if (got <= 0) return close({});

@@ -11,7 +11,7 @@ namespace barnabas::proxy {
 namespace {
 
 using Partitions = std::map<TopicPartition, ComparedPartition>;
-using Log = SurveyedCluster::Log;
+using Log = CheckedCluster::Log;
 using Side = LogCursor ComparedPartition::*;
 using ByLeader = std::map<std::int32_t, client::AskedPartitions>;
 
@@ -38,7 +38,7 @@ RecordMark mark_of(const client::ReceivedRecord& one, std::int64_t cleaned) {
 }
 
 // Forgets the partitions whose log in this cluster does not continue what was read.
-void drop_changed(Partitions& partitions, Side side, const SurveyedCluster& cluster) {
+void drop_changed(Partitions& partitions, Side side, const CheckedCluster& cluster) {
   std::erase_if(partitions, [&](const auto& entry) {
     const LogCursor& cursor = entry.second.*side;
     const auto log = cluster.logs.find(entry.first);
@@ -100,7 +100,7 @@ void enqueue(const TopicPartition& partition, ComparedPartition& compared, Side 
 
 // Sends one Fetch to each leader. Returns whether a cursor has moved.
 bool fetch(Partitions& partitions, const std::vector<Partitions::iterator>& active, Side side,
-           const SurveyedCluster& cluster) {
+           const CheckedCluster& cluster) {
   using Answers = client::Answers<client::FetchedPartition>;
   ByLeader wanted;
   for (const auto& one : active)
@@ -191,7 +191,7 @@ void resume(ComparedPartition& compared, const Log& from, const Log& to, std::si
 
 }  // namespace
 
-void Comparison::advance(SurveyedCluster& source, SurveyedCluster& target, std::chrono::milliseconds time) {
+void Comparison::advance(CheckedCluster& source, CheckedCluster& target, std::chrono::milliseconds time) {
   const auto deadline = std::chrono::steady_clock::now() + time;
   drop_changed(partitions, &ComparedPartition::source, source);
   drop_changed(partitions, &ComparedPartition::target, target);
@@ -200,7 +200,7 @@ void Comparison::advance(SurveyedCluster& source, SurveyedCluster& target, std::
   for (const auto& [partition, from] : source.logs) {
     if (!target.logs.contains(partition)) continue;
     const Log& to = target.logs.at(partition);
-    const SurveyedCluster::Retention& kept = source.retention.at(partition.topic);
+    const CheckedCluster::Retention& kept = source.retention.at(partition.topic);
     const auto [one, is_new] = partitions.try_emplace(partition, ComparedPartition{{}, {}, LogMatcher({})});
     ComparedPartition& compared = one->second;
     if (is_new)

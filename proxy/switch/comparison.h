@@ -10,8 +10,8 @@
 
 #include "client/consumer/fetched_records.h"
 #include "common/mutex.h"
+#include "proxy/switch/checked_cluster.h"
 #include "proxy/switch/log_matcher.h"
-#include "proxy/switch/surveyed_cluster.h"
 
 namespace barnabas::proxy {
 
@@ -32,7 +32,7 @@ struct ComparedPartition {
   std::chrono::steady_clock::time_point began = std::chrono::steady_clock::now();
   // Of the latest check:
   std::int64_t cleaned_max = INT64_MAX;  // with more gaps in the source, the comparison starts again
-  bool differs = false;                  // the survey sets it
+  bool differs = false;                  // the cutover check sets it
   bool is_finished = false;              // more time would not have helped
   std::string error = {};
 };
@@ -40,7 +40,7 @@ struct ComparedPartition {
 // Of one virtual cluster.
 struct Comparison {
   // Afterwards, `partitions` has those whose logs both clusters have.
-  void advance(SurveyedCluster& source, SurveyedCluster& target, std::chrono::milliseconds time);
+  void advance(CheckedCluster& source, CheckedCluster& target, std::chrono::milliseconds time);
 
   Mutex mutex;          // held during a whole check
   std::string subject;  // identifies the two clusters

@@ -16,15 +16,15 @@ const Logger switching_logger("proxy.Switch");
 }  // namespace
 
 // The settings with which the cluster runs, after its switches.
-Result<ClusterSettings, std::string> Proxy::on_course(const ClusterSettings& settings) {
-  Course course;
+Result<ClusterSettings, std::string> Proxy::with_switch_state(const ClusterSettings& settings) {
+  SwitchState switch_state;
   {
     const MutexLock lock(mutex_);
-    Course& known = courses_[settings.name];
+    SwitchState& known = switch_states_[settings.name];
     if (!known.gate) known.gate = std::make_shared<WriteGate>();
-    course = known;
+    switch_state = known;
   }
-  if (settings.targets.empty() && !course.is_lasting()) return settings;
+  if (settings.targets.empty() && !switch_state.is_lasting()) return settings;
   if (state_file_.empty()) return unexpected(std::string("targets needs state_file"));
   if (!settings.compare_with.empty() || settings.newer_requests == NewerRequests::kTransparent)
     return unexpected(
@@ -34,28 +34,30 @@ Result<ClusterSettings, std::string> Proxy::on_course(const ClusterSettings& set
     if (const auto security = read_upstream_security(leading_to(settings, one)); !security)
       return unexpected(concat("targets: ", one.name, ": ", security.error()));
   }
-  const auto target = target_at(settings, course.translation ? course.servers : settings.bootstrap_servers);
+  const auto target =
+      target_at(settings, switch_state.translation ? switch_state.servers : settings.bootstrap_servers);
   if (!target)
-    return unexpected(concat(settings.name, " was switched to ", course.servers.front(),
+    return unexpected(concat(settings.name, " was switched to ", switch_state.servers.front(),
                              ", which must stay in targets or bootstrap_servers; see ", state_file_));
   ClusterSettings running = leading_to(settings, *target);
   running.targets = all_targets(settings);
-  running.course = std::move(course);
-  running.course.servers = target->servers;
+  running.switch_state = std::move(switch_state);
+  running.switch_state.servers = target->servers;
   return running;
 }
 
 // Takes effect only if the state file has it. Returns an error or an empty string.
-std::string Proxy::record_course(const std::string& cluster, const Course& course, bool is_held) {
+std::string Proxy::record_switch_state(const std::string& cluster, const SwitchState& switch_state,
+                                       bool is_held) {
   const MutexLock saving(saving_);
   ProxyState state = current_state();
-  Course& written = state.courses[cluster] = course;
+  SwitchState& written = state.switch_states[cluster] = switch_state;
   written.gate = std::make_shared<WriteGate>();
   written.gate->set_closed(is_held);
   if (std::string error = write_state(state_file_, state); !error.empty()) return error;
-  course.gate->set_closed(is_held);
+  switch_state.gate->set_closed(is_held);
   const MutexLock lock(mutex_);
-  courses_[cluster] = course;
+  switch_states_[cluster] = switch_state;
   return {};
 }
 
@@ -71,16 +73,17 @@ Result<void, std::string> Proxy::hold_writes(const ClusterPtr& cluster, bool on)
   {
     const MutexLock changing(changing_);
     if (const auto index = index_of(cluster); !index) return unexpected(index.error());
-    if (std::string error = record_course(running.name, running.course, on); !error.empty())
+    if (std::string error = record_switch_state(running.name, running.switch_state, on); !error.empty())
       return unexpected(std::move(error));
   }
   switching_logger.info(on ? "Holding" : "Releasing", " the writes to ", running.name);
-  for (int turn = 0; on && turn < 200 && !running.course.gate->is_held(); ++turn)
+  for (int turn = 0; on && turn < 200 && !running.switch_state.gate->is_held(); ++turn)
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   return {};
 }
 
-Survey Proxy::survey(const VirtualCluster& cluster, const SwitchTarget& target, CommitCopy copy) {
+CutoverCheck Proxy::cutover_check(const VirtualCluster& cluster, const SwitchTarget& target,
+                                  CommitCopy copy) {
   ClusterSettings running = cluster.settings();
   running.filters = cluster.filters()->settings();
   // The threads of the relay must not wait for it, and may stop before it ends.
@@ -90,18 +93,19 @@ Survey Proxy::survey(const VirtualCluster& cluster, const SwitchTarget& target, 
     const MutexLock lock(mutex_);
     comparison = comparisons_.try_emplace(running.name, std::make_shared<Comparison>()).first->second;
   }
-  return survey_target(threads, running, target, *comparison, copy);
+  return check_cutover(threads, running, target, *comparison, copy);
 }
 
-Result<Survey, std::string> Proxy::switch_cluster(const ClusterPtr& cluster, const SwitchTarget& target,
-                                                  bool is_forced) {
+Result<CutoverCheck, std::string> Proxy::switch_cluster(const ClusterPtr& cluster, const SwitchTarget& target,
+                                                        bool is_forced) {
   const ClusterSettings& running = cluster->settings();
-  if (running.course.generation() == Translation::kGenerationsMax)
-    return unexpected(concat("A cluster can be switched ", Translation::kGenerationsMax, " times."));
-  const bool was_held = running.course.gate->is_closed();
+  if (running.switch_state.generation() == Translation::kMaxGenerations)
+    return unexpected(concat("A cluster can be switched ", Translation::kMaxGenerations, " times."));
+  const bool was_held = running.switch_state.gate->is_closed();
   if (!was_held && !is_forced) return unexpected(std::string("Writes are not held."));
   if (const auto held = hold_writes(cluster, true); !held) return unexpected(held.error());
-  Survey found = survey(*cluster, target, is_forced ? CommitCopy::kAlways : CommitCopy::kWithoutObstacles);
+  CutoverCheck found =
+      cutover_check(*cluster, target, is_forced ? CommitCopy::kAlways : CommitCopy::kWithoutObstacles);
   if (found.obstacle_count > 0 && !is_forced)
     return unexpected(concat(found.obstacles.front(),
                              found.obstacle_count == 1
@@ -115,9 +119,9 @@ Result<Survey, std::string> Proxy::switch_cluster(const ClusterPtr& cluster, con
   if (const auto usable = read_security(leading_to(declared, target), clock_, threads_); !usable)
     return unexpected(usable.error());
   if (std::string error = try_open(declared); !error.empty()) return unexpected(std::move(error));
-  const Course course{std::make_shared<WriteGate>(), std::make_shared<Translation>(found.translation),
-                      target.servers};
-  if (std::string error = record_course(running.name, course, was_held); !error.empty())
+  const SwitchState switch_state{std::make_shared<WriteGate>(),
+                                 std::make_shared<Translation>(found.translation), target.servers};
+  if (std::string error = record_switch_state(running.name, switch_state, was_held); !error.empty())
     return unexpected(std::move(error));
   cluster->stop(std::chrono::milliseconds(0));
   if (const std::string error = replace(*index, declared); !error.empty())

@@ -35,10 +35,10 @@ Result<SwitchTarget, std::string> parse_target(std::string_view text) {
 }
 
 std::string check_targets(const ClusterSettings& cluster) {
-  constexpr std::size_t kTargetsMax = 16;
+  constexpr std::size_t kMaxTargets = 16;
   if (cluster.targets.empty())
     return cluster.unmirrored_topics.empty() ? "" : "unmirrored_topics has no effect without targets";
-  if (cluster.targets.size() > kTargetsMax) return concat("there may be up to ", kTargetsMax, " targets");
+  if (cluster.targets.size() > kMaxTargets) return concat("there may be up to ", kMaxTargets, " targets");
   const std::vector<SwitchTarget> all = all_targets(cluster);
   for (auto one = all.begin() + 1; one != all.end(); ++one) {
     for (auto earlier = all.begin(); earlier != one; ++earlier) {

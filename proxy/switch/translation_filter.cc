@@ -9,7 +9,7 @@
 #include "client/admin/topics.h"
 #include "common/strings/text.h"
 #include "proxy/filters/filters.h"
-#include "proxy/switch/course.h"
+#include "proxy/switch/switch_state.h"
 #include "records/batch.h"
 #include "records/registry_producer.h"
 
@@ -86,14 +86,14 @@ class TranslationFilter final : public Filter {
     }
   }
 
-  bool begin(Passage& passage) override {
+  bool begin(FilterContext& context) override {
     constexpr std::int16_t kFirstWithClusterId = 5;
-    return wants_response(passage) ||
-           (passage.api == ApiKey::kApiVersions && passage.version >= kFirstWithClusterId);
+    return wants_response(context) ||
+           (context.api == ApiKey::kApiVersions && context.version >= kFirstWithClusterId);
   }
 
   // A new topic with the name of a moved one has no shift. Requests without ids do not show which one it is.
-  bool waits(Passage& passage, Message& message, const Resume& resume) override {
+  bool waits(FilterContext& context, Message& message, const Resume& resume) override {
     constexpr std::int64_t kTrustedMs = 5000;
     if (!message.is_request || std::ranges::count(kTranslatedApis, message.api) == 0) return false;
     // These are rare, and a wrong offset in them would have a lasting effect.
@@ -103,7 +103,7 @@ class TranslationFilter final : public Filter {
     std::vector<std::string> names;
     visit_names(message, [&](const Name& name) {
       if (name.entity != protocol::Entity::kTopic || name.id != nullptr) return Fate::kStays;
-      const auto found = by_name_->find(concat(passage.prefix(), *name.text));
+      const auto found = by_name_->find(concat(context.prefix(), *name.text));
       if (found != by_name_->end() && !found->second.is_deleted &&
           (must_be_sure || found->second.seen_ms < now_ms - kTrustedMs))
         names.push_back(found->first);
@@ -111,9 +111,9 @@ class TranslationFilter final : public Filter {
     });
     client::Sender* const upstream = names.empty() ? nullptr : lookup_.own_client();
     if (upstream == nullptr) return false;
-    passage.is_waiting = true;
+    context.is_waiting = true;
     client::Callback<std::vector<client::Topic>> done =
-        [topics = by_name_, names, now_ms, resume, waiting = passage.shared_from_this()](
+        [topics = by_name_, names, now_ms, resume, waiting = context.shared_from_this()](
             const Result<std::vector<client::Topic>, client::Error>& found) {
           if (found)
             for (const client::Topic& one : *found) note_id(*topics, one.name, one.id);
@@ -126,17 +126,17 @@ class TranslationFilter final : public Filter {
     return true;
   }
 
-  void on_request(Passage& passage, Message& request) override {
+  void on_request(FilterContext& context, Message& request) override {
     if (request.api == ApiKey::kApiVersions) {
       request["cluster_id"].set_null();
       request["node_id"].set(-1);
     }
-    Asked& asked = passage.notes.get<Asked>();
+    Asked& asked = context.notes.get<Asked>();
     // The target cannot know whether this producer was fenced before the switch.
     if (request.api == ApiKey::kInitProducerId && !request["transactional_id"].is_null() &&
         is_older(request["producer_id"].number())) {
       constexpr std::int16_t kFirstWithFenced = 4;
-      return passage.refuse_all({passage.version >= kFirstWithFenced ? ErrorCode::kProducerFenced
+      return context.refuse_all({context.version >= kFirstWithFenced ? ErrorCode::kProducerFenced
                                                                      : ErrorCode::kInvalidProducerEpoch});
     }
     asked.changes_topics = request.api == ApiKey::kDeleteTopics ||
@@ -148,13 +148,13 @@ class TranslationFilter final : public Filter {
     if (asked.has_older_transaction) request["transactional_id"].set_null();
   }
 
-  bool wants_response(Passage& passage) override {
-    return std::ranges::count(kTranslatedApis, passage.api) > 0 ||
-           std::ranges::count(kApisWithProducerIds, passage.api) > 0;
+  bool wants_response(FilterContext& context) override {
+    return std::ranges::count(kTranslatedApis, context.api) > 0 ||
+           std::ranges::count(kApisWithProducerIds, context.api) > 0;
   }
 
-  void on_response(Passage& passage, Message& response) override {
-    Asked& asked = passage.notes.get<Asked>();
+  void on_response(FilterContext& context, Message& response) override {
+    Asked& asked = context.notes.get<Asked>();
     if (asked.has_older_transaction)
       replace_error(response, ErrorCode::kTransactionalIdAuthorizationFailed,
                     ErrorCode::kInvalidProducerIdMapping);

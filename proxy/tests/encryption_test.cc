@@ -29,13 +29,13 @@ class RecordEncryption : public ::testing::Test {
   void write(const std::string& text) const { std::ofstream(path) << text; }
   // As the filters get it.
   FoundKey key(const KeyId& id = {"shop"}) {
-    const auto passage =
-        std::make_shared<Passage>(std::make_shared<Client>(), audit, protocol::ApiKey::kFetch, 12, 0);
-    ring.want(passage->notes.get<MessageKeys>(), id);
+    const auto context =
+        std::make_shared<FilterContext>(std::make_shared<Client>(), audit, protocol::ApiKey::kFetch, 12, 0);
+    ring.want(context->notes.get<MessageKeys>(), id);
     const auto done = std::make_shared<std::promise<void>>();
     const auto ended = done->get_future();
-    if (ring.find_missing(*passage, [done] { done->set_value(); })) ended.wait();
-    return passage->notes.get<MessageKeys>().get(id);
+    if (ring.find_missing(*context, [done] { done->set_value(); })) ended.wait();
+    return context->notes.get<MessageKeys>().get(id);
   }
   Result<Buffer, CryptError> encrypt(ByteView batches) { return Encryptor().encrypt(batches, key().value()); }
   Result<Buffer, CryptError> decrypt(ByteView batch) const {
@@ -130,7 +130,7 @@ TEST_F(RecordEncryption, TheLimitCountsAllBatchesOfARequest) {
   records::BatchOptions options;
   options.codec = records::Codec::kLz4;
   records::BatchBuilder builder(options);
-  builder.add(1, Buffer(kUnpackedBytesMax / 3), as_bytes("a"));
+  builder.add(1, Buffer(kMaxUnpackedBytes / 3), as_bytes("a"));
   const Buffer batch = builder.build();
   Encryptor encryptor;
   EXPECT_TRUE(encryptor.encrypt(batch, key().value()));

@@ -62,16 +62,16 @@ class FilterChainTest : public ::testing::Test {
   }
   Filtered send(const Message& request) {
     const Buffer frame = frame_of(request);
-    passage = chain->begin(client, static_cast<std::int16_t>(request.api), request.version, frame.size());
-    Filtered filtered = chain->pass_request(*passage, frame, {});
+    context = chain->begin(client, static_cast<std::int16_t>(request.api), request.version, frame.size());
+    Filtered filtered = chain->pass_request(*context, frame, {});
     if (filtered.kind == Filtered::Kind::kPasses && filtered.frame.empty()) filtered.frame = frame;
     return filtered;
   }
   MessagePtr respond(const Message& response) {
     Buffer frame = frame_of(response);
-    if (chain->wants_response(*passage, frame.size())) {
-      Filtered filtered = chain->pass_response(*passage, frame, {});
-      EXPECT_EQ(filtered.kind, Filtered::Kind::kPasses) << passage->closes;
+    if (chain->wants_response(*context, frame.size())) {
+      Filtered filtered = chain->pass_response(*context, frame, {});
+      EXPECT_EQ(filtered.kind, Filtered::Kind::kPasses) << context->closes;
       if (!filtered.frame.empty()) frame = std::move(filtered.frame);
     }
     return decode(Message::make_response(response.api, response.version), std::move(frame));
@@ -126,8 +126,8 @@ class FilterChainTest : public ::testing::Test {
   }
   // Returns for how long a request of this size is held back.
   milliseconds hold_of(const std::shared_ptr<Client>& from, ApiKey api, std::size_t bytes) {
-    passage = chain->begin(from, static_cast<std::int16_t>(api), 12, bytes);
-    return std::max(passage->delay, passage->throttle);
+    context = chain->begin(from, static_cast<std::int16_t>(api), 12, bytes);
+    return std::max(context->delay, context->throttle);
   }
 
   const std::unique_ptr<Random> random = seeded_random(1);
@@ -139,14 +139,14 @@ class FilterChainTest : public ::testing::Test {
   std::uint64_t ids = 0;
   std::optional<FilterChain> chain;
   std::shared_ptr<Client> client = connect();
-  std::shared_ptr<Passage> passage;
+  std::shared_ptr<FilterContext> context;
 };
 
 TEST_F(FilterChainTest, AfterASwitchEveryRequestHasTheUpstreamsTopicIds) {
   const Uuid own = Uuid::reserved(7), shown = Uuid::reserved(8);
   const auto translation = std::make_shared<Translation>(Translation{1, {{"orders", own, shown}}});
   chain.emplace("test", FilterSettings(), faults, traces, clock, OwnClient(), nullptr,
-                Course{std::make_shared<WriteGate>(), translation});
+                SwitchState{std::make_shared<WriteGate>(), translation});
   int translated = 0;
   for_each_request([&](Message& request) {
     visit_names(request, [&](const Name& name) {
@@ -155,7 +155,7 @@ TEST_F(FilterChainTest, AfterASwitchEveryRequestHasTheUpstreamsTopicIds) {
     });
     if (request.api == ApiKey::kInitProducerId) request["producer_id"].set(-1);  // an older one is fenced
     Filtered sent = send(request);
-    ASSERT_EQ(sent.kind, Filtered::Kind::kPasses) << passage->closes;
+    ASSERT_EQ(sent.kind, Filtered::Kind::kPasses) << context->closes;
     visit_names(*decode(Message::make_request(request.api, request.version), std::move(sent.frame)),
                 [&](const Name& name) {
                   EXPECT_TRUE(name.id == nullptr || *name.id == own);
@@ -190,7 +190,7 @@ TEST_F(FilterChainTest, NoNameReachesTheClusterWithoutThePrefix) {
   int names = 0;
   for_each_request([&](Message& request) {
     Filtered filtered = send(request);
-    ASSERT_NE(filtered.kind, Filtered::Kind::kFails) << passage->closes;
+    ASSERT_NE(filtered.kind, Filtered::Kind::kFails) << context->closes;
     if (filtered.kind == Filtered::Kind::kAnswered || request.api == ApiKey::kDescribeQuorum) return;
     const MessagePtr sent =
         decode(Message::make_request(request.api, request.version), std::move(filtered.frame));
@@ -209,7 +209,7 @@ TEST_F(FilterChainTest, EveryRefusalIsAProperResponse) {
   for_each_request([&](Message& request) {
     if (!needs_permission(request.api) || lists.contains(request.api)) return;
     Filtered filtered = send(request);
-    ASSERT_NE(filtered.kind, Filtered::Kind::kFails) << passage->closes;
+    ASSERT_NE(filtered.kind, Filtered::Kind::kFails) << context->closes;
     MessagePtr response = Message::make_response(request.api, request.version);
     if (filtered.kind == Filtered::Kind::kAnswered) {
       response = decode(std::move(response), std::move(filtered.frame));
@@ -243,7 +243,7 @@ TEST_F(FilterChainTest, TooManyRefusedItemsCloseTheConnection) {
   const Field partitions = (*request)["topics"].add()["partition_indexes"];
   for (int count = 0; count < 100'000; ++count) partitions.add();
   EXPECT_EQ(send(*request).kind, Filtered::Kind::kFails);
-  EXPECT_EQ(passage->closes, "more than 100000 items of a request are refused");
+  EXPECT_EQ(context->closes, "more than 100000 items of a request are refused");
 }
 
 // Otherwise the client would take the topic to be in its session, and never ask for it again.
@@ -284,11 +284,11 @@ TEST_F(FilterChainTest, AnAbandonedRequestCostsNothingAndIsRepeatedAtOnce) {
   start({.limits = {*parse_limit_rule("bytes_in=1000")}});
   hold_of(client, ApiKey::kProduce, 6000);
   EXPECT_EQ(hold_of(connect(), ApiKey::kProduce, 2000), milliseconds(5000));
-  passage->abandon();
+  context->abandon();
   EXPECT_EQ(hold_of(client, ApiKey::kProduce, 0), milliseconds(5000)) << "this connection is not new";
   EXPECT_EQ(hold_of(connect(), ApiKey::kProduce, 2000), milliseconds(0));
   EXPECT_EQ(hold_of(connect(), ApiKey::kProduce, 2000), milliseconds(7000)) << "only one was abandoned";
-  passage->abandon();
+  context->abandon();
   EXPECT_EQ(hold_of(connect(), ApiKey::kProduce, 60'000), milliseconds(0));
   EXPECT_EQ(hold_of(client, ApiKey::kProduce, 0), milliseconds(7000)) << "repeats leave the debt bounded";
 }
@@ -297,7 +297,7 @@ TEST_F(FilterChainTest, TheUsersOfATenantShareItsBytes) {
   start({.tenants = {{"User:r*", "red."}, {"*", "blue."}},
          .limits = {*parse_limit_rule("per=tenant bytes_out=1000")}});
   hold_of(connect("User:r1"), ApiKey::kFetch, 100);
-  EXPECT_TRUE(chain->wants_response(*passage, 1500));
+  EXPECT_TRUE(chain->wants_response(*context, 1500));
   EXPECT_EQ(hold_of(connect("User:r2"), ApiKey::kShareFetch, 100), milliseconds(500));
   EXPECT_EQ(hold_of(connect("User:b1"), ApiKey::kFetch, 100), milliseconds(0));
 }
@@ -306,7 +306,7 @@ TEST_F(FilterChainTest, ALimitThatReportsHoldsNothingBack) {
   start({.limits = {*parse_limit_rule("bytes_in=10 connections=1 report")}});
   for (int count = 0; count < 2; ++count)
     EXPECT_EQ(hold_of(connect(), ApiKey::kProduce, 100), milliseconds(0));
-  EXPECT_EQ(passage->closes, "");
+  EXPECT_EQ(context->closes, "");
   const std::string rule = "bytes_in=10 connections=1 report";
   EXPECT_EQ(chain->audit().counts(),
             (Audit::Counts{{{"connection", "reported", rule}, 1}, {{"request", "reported", rule}, 2}}));

@@ -18,7 +18,7 @@ using network::TestClient;
 
 constexpr std::int16_t kHeartbeatVersion = 4;  // of Heartbeat
 constexpr std::chrono::milliseconds kMoment(100);
-constexpr std::chrono::seconds kPatience(10);
+constexpr std::chrono::seconds kTestTimeout(10);
 
 std::string heartbeat(std::int32_t correlation_id) {
   protocol::Writer writer;
@@ -86,8 +86,8 @@ TEST_F(InjectedFaultsTest, AThrottledConnectionDoesNotDelayTheStop) {
   client.send(heartbeat(1));
   EXPECT_EQ(read_answer(client), (Answer{1, 60'000}));
   const auto begin = std::chrono::steady_clock::now();
-  proxy.stop(kPatience);
-  EXPECT_LT(std::chrono::steady_clock::now() - begin, kPatience / 2);
+  proxy.stop(kTestTimeout);
+  EXPECT_LT(std::chrono::steady_clock::now() - begin, kTestTimeout / 2);
 }
 
 TEST_F(InjectedFaultsTest, DropLeavesTheConnectionOpenWithoutAnswers) {
@@ -101,7 +101,7 @@ TEST_F(InjectedFaultsTest, DropLeavesTheConnectionOpenWithoutAnswers) {
   other.send(heartbeat(4));
   EXPECT_EQ(read_answer(other), (Answer{4, 0}));
   EXPECT_EQ(handled, 2);
-  EXPECT_TRUE(client.closed_within(kPatience)) << "after the idle timeout";
+  EXPECT_TRUE(client.closed_within(kTestTimeout)) << "after the idle timeout";
 }
 
 }  // namespace

@@ -180,24 +180,25 @@ TEST_F(UpstreamsTest, AStateFileOfTheFirstFormatStaysWholeWhenASwitchIsAdded) {
           {"host": "y", "id": 4, "port": 5, "proxy_port": 6}],
     "b": [{"host": "z", "id": 7, "port": 8, "proxy_port": 9}]}})");
   ProxyState state = read_state(file).value();
-  EXPECT_TRUE(state.courses.empty());
+  EXPECT_TRUE(state.switch_states.empty());
   const Translation translation{
       2, {{"orders", {}, Uuid::reserved(8), {{-5'000'000'000, 6'000'000'000, 7'000'000'000}}}}};
-  state.courses["a"] = {
+  state.switch_states["a"] = {
       std::make_shared<WriteGate>(), std::make_shared<Translation>(translation), {{"new", 1}}};
   ASSERT_EQ(write_state(file, state), "");
   state = read_state(file).value();
   EXPECT_EQ(state.brokers["a"].brokers, (std::vector<KnownBroker>{{1, {"x", 2}, 3}, {4, {"y", 5}, 6}}));
   EXPECT_EQ(state.brokers["b"].brokers, (std::vector<KnownBroker>{{7, {"z", 8}, 9}}));
-  ASSERT_EQ(state.courses["a"].generation(), 2);
-  EXPECT_EQ(state.courses["a"].translation->topics.at(0).partitions.at(0).shift, -5'000'000'000);
+  ASSERT_EQ(state.switch_states["a"].generation(), 2);
+  EXPECT_EQ(state.switch_states["a"].translation->topics.at(0).partitions.at(0).shift, -5'000'000'000);
 }
 
 TEST_F(UpstreamsTest, ADamagedSwitchInTheStateFileIsAnError) {
-  for (const char* course : {"7", "{}", R"({"held":true,"servers":[],"generation":0})",
-                             R"({"held":true,"servers":[{"host":"a","port":1}],"generation":1})"})
-    EXPECT_FALSE(read_state(write("state.json", concat(R"({"clusters":{},"switches":{"a":)", course, "}}"))))
-        << course;
+  for (const char* switch_state : {"7", "{}", R"({"held":true,"servers":[],"generation":0})",
+                                   R"({"held":true,"servers":[{"host":"a","port":1}],"generation":1})"})
+    EXPECT_FALSE(
+        read_state(write("state.json", concat(R"({"clusters":{},"switches":{"a":)", switch_state, "}}"))))
+        << switch_state;
 }
 
 TEST_F(UpstreamsTest, ASidecarMayHaveTheBrokersPortAtAnotherAddress) {

@@ -22,7 +22,7 @@ constexpr std::chrono::milliseconds kLocalTimeout(2'000);  // for the endpoints 
 Body ask(const http::ClientRequest& request, std::string_view whom, const Surroundings& around,
          int attempts = 3) {
   constexpr int kOk = 200;
-  constexpr std::size_t kMostCodeBytes = 100;
+  constexpr std::size_t kMaxCodeBytes = 100;
   auto response = around.fetch(request);
   while (--attempts > 0 && (!response || response->status >= 500 || response->status == 429 ||
                             xml_text(response->body, "Code") == "Throttling")) {
@@ -31,7 +31,7 @@ Body ask(const http::ClientRequest& request, std::string_view whom, const Surrou
   }
   if (!response) return unexpected(concat(whom, ": ", response.error()));
   if (response->status == kOk) return std::move(response->body);
-  const std::string code = xml_text(response->body, "Code").substr(0, kMostCodeBytes);
+  const std::string code = xml_text(response->body, "Code").substr(0, kMaxCodeBytes);
   return unexpected(concat(whom, " answers with status ", response->status, code.empty() ? "" : ", ", code));
 }
 

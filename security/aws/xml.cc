@@ -24,14 +24,14 @@ char xml_character(std::string_view escape) {
 }  // namespace
 
 std::optional<std::string> next_xml_text(std::string_view& rest, std::string_view name) {
-  constexpr std::size_t kLongestEscape = 8, kNowhere = std::string_view::npos;
+  constexpr std::size_t kMaxEscape = 8, kNowhere = std::string_view::npos;
   const std::string tag = concat("<", name, ">");
   const auto at = rest.find(tag);
   if (at == kNowhere) return std::nullopt;
   rest.remove_prefix(at + tag.size());
   std::string text;
   while (!rest.empty() && rest.front() != '<') {
-    const auto end = rest.front() == '&' ? rest.substr(0, kLongestEscape).find(';') : kNowhere;
+    const auto end = rest.front() == '&' ? rest.substr(0, kMaxEscape).find(';') : kNowhere;
     const char escaped = end == kNowhere ? '\0' : xml_character(rest.substr(0, end));
     text += escaped != 0 ? escaped : rest.front();
     rest.remove_prefix(escaped != 0 ? end + 1 : 1);

@@ -180,14 +180,14 @@ Result<std::vector<PublicKey>, std::string> parse_key_set(std::string_view json,
 std::string check_signature(const PublicKey& key, std::string_view algorithm, ByteView text,
                             ByteView signature) {
   constexpr std::string_view kFamilies[] = {"RS", "PS", "ES", "HS"};
-  constexpr int kLeastRsaBits = 2048;
+  constexpr int kMinRsaBits = 2048;
   const bool has_digest = std::ranges::count(kFamilies, algorithm.substr(0, 2)) > 0;
   const EVP_MD* digest = has_digest ? digest_of(algorithm.substr(2)) : nullptr;
   if (digest == nullptr && algorithm != "EdDSA")
     return concat("the token's signature algorithm '", algorithm.substr(0, 20), "' is not accepted");
   if (!fits(key, algorithm, digest)) return "the token's signature algorithm does not fit its key";
-  if (key.key && EVP_PKEY_is_a(key.key.get(), "RSA") == 1 && EVP_PKEY_get_bits(key.key.get()) < kLeastRsaBits)
-    return concat("the token's RSA key has fewer than ", kLeastRsaBits, " bits");
+  if (key.key && EVP_PKEY_is_a(key.key.get(), "RSA") == 1 && EVP_PKEY_get_bits(key.key.get()) < kMinRsaBits)
+    return concat("the token's RSA key has fewer than ", kMinRsaBits, " bits");
   const bool is_right = key.key ? is_right_signature(*key.key, algorithm, digest, text, signature)
                                 : is_right_hmac(key.secret, digest, text, signature);
   take_openssl_error();

@@ -14,7 +14,7 @@
 namespace barnabas::security {
 namespace {
 
-constexpr std::size_t kMostTokenBytes = 64 * 1024;
+constexpr std::size_t kMaxTokenBytes = 64 * 1024;
 
 struct Parts {
   Json header;
@@ -35,7 +35,7 @@ Result<Parts, std::string> split_token(std::string_view token) {
   const auto malformed = [](std::string_view why) {
     return unexpected(concat("the token is malformed: ", why));
   };
-  if (token.size() > kMostTokenBytes) return malformed("it has more than 64 KiB");
+  if (token.size() > kMaxTokenBytes) return malformed("it has more than 64 KiB");
   const std::size_t first = token.find('.');
   const std::size_t second = first == std::string_view::npos ? first : token.find('.', first + 1);
   if (second == std::string_view::npos || token.find('.', second + 1) != std::string_view::npos)
@@ -50,9 +50,9 @@ Result<Parts, std::string> split_token(std::string_view token) {
 std::optional<std::int64_t> time_ms(const Json& claims, const std::string& name) {
   const auto found = claims.find(name);
   const double seconds = found == claims.end() ? -1 : json::number_of(*found).value_or(-1);
-  constexpr double kMost = 1e15;  // keeps the result within 64 bits
+  constexpr double kMax = 1e15;  // keeps the result within 64 bits
   if (!(seconds >= 0)) return std::nullopt;
-  return static_cast<std::int64_t>(std::min(seconds, kMost) * 1000);
+  return static_cast<std::int64_t>(std::min(seconds, kMax) * 1000);
 }
 
 // A list of texts, or one text with spaces.

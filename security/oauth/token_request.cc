@@ -23,7 +23,7 @@ struct TokenRequest {
   http::ClientRequest http;
   MakeAssertion assertion = {};  // completes the body; may be empty
   std::chrono::milliseconds first_pause{0};
-  std::chrono::milliseconds patience{0};  // for all attempts
+  std::chrono::milliseconds total_timeout{0};  // for all attempts
 };
 
 // As Java's URLEncoder does it.
@@ -44,7 +44,7 @@ bool is_final_status(int status) {
 
 // The earlier of the token's own end and the one in the provider's answer.
 std::chrono::milliseconds lifetime_of(const std::string& token, const Json& answer) {
-  constexpr std::int64_t kUnknownMs = 30'000, kLongestMs = 86'400'000;
+  constexpr std::int64_t kUnknownMs = 30'000, kMaxMs = 86'400'000;
   std::optional<std::int64_t> left_ms;
   if (const Json* given = json::member(answer, "expires_in")) {
     // Some providers send the number as a text.
@@ -53,8 +53,8 @@ std::chrono::milliseconds lifetime_of(const std::string& token, const Json& answ
     if (seconds && *seconds >= 0) left_ms = static_cast<std::int64_t>(std::min(*seconds, 1e9) * 1000);
   }
   if (const auto end_ms = expiration_ms(token))
-    left_ms = std::min(left_ms.value_or(kLongestMs), *end_ms - SystemClock().wall_ms());
-  return std::chrono::milliseconds(std::clamp<std::int64_t>(left_ms.value_or(kUnknownMs), 0, kLongestMs));
+    left_ms = std::min(left_ms.value_or(kMaxMs), *end_ms - SystemClock().wall_ms());
+  return std::chrono::milliseconds(std::clamp<std::int64_t>(left_ms.value_or(kUnknownMs), 0, kMaxMs));
 }
 
 IssuedToken token_in(std::string_view body, std::chrono::steady_clock::time_point asked_at) {
@@ -71,15 +71,15 @@ IssuedToken token_in(std::string_view body, std::chrono::steady_clock::time_poin
 
 // With the error code of RFC 6749. The description is left out, since it may repeat a secret.
 std::string refusal_in(const http::Response& response) {
-  constexpr std::size_t kMostCodeBytes = 60;
-  const std::string code = json_text(json::parse_or_null(response.body), "error").substr(0, kMostCodeBytes);
+  constexpr std::size_t kMaxCodeBytes = 60;
+  const std::string code = json_text(json::parse_or_null(response.body), "error").substr(0, kMaxCodeBytes);
   return concat("the identity provider answers with status ", response.status, code.empty() ? "" : ", ",
                 code);
 }
 
 IssuedToken ask_for_token(const TokenRequest& request) {
   using Steady = std::chrono::steady_clock;
-  const Steady::time_point deadline = Steady::now() + request.patience;
+  const Steady::time_point deadline = Steady::now() + request.total_timeout;
   for (auto pause = std::max(request.first_pause, std::chrono::milliseconds(1));; pause *= 2) {
     http::ClientRequest attempt = request.http;
     if (request.assertion) {
@@ -158,7 +158,7 @@ Result<Renewed<std::string>::Ask, std::string> token_requests(http::ClientReques
   }
   TokenRequest made{.http = std::move(request),
                     .first_pause = milliseconds(given.number("sasl.login.retry.backoff.ms", 100)),
-                    .patience = milliseconds(given.number("sasl.login.retry.backoff.max.ms", 10'000))};
+                    .total_timeout = milliseconds(given.number("sasl.login.retry.backoff.max.ms", 10'000))};
   if (std::string error = set_grant(made, given, entry); !error.empty()) return unexpected(std::move(error));
   if (!given.error.empty()) return unexpected(given.error);
   return [made = std::move(made)] { return ask_for_token(made); };

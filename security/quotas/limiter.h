@@ -23,9 +23,9 @@ template <class Measure>
 class Limiter {
  public:
   using Milliseconds = std::chrono::milliseconds;
-  static constexpr std::size_t kMost = 50'000;  // up to about 40 MB
+  static constexpr std::size_t kMax = 50'000;  // up to about 40 MB
 
-  Limiter(const Clock& clock, const SampleWindow& window, std::size_t most = kMost)
+  Limiter(const Clock& clock, const SampleWindow& window, std::size_t most = kMax)
       : clock_(clock), window_(window), most_(most) {}
 
   // Counts the amount for the owner, whose quota is `limit` per second. Returns for how long the client must

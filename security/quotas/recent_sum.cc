@@ -8,7 +8,7 @@ namespace barnabas::security {
 namespace {
 
 // Throttle times are 32-bit numbers in the protocol.
-constexpr double kLongestWaitMs = std::numeric_limits<std::int32_t>::max();
+constexpr double kMaxWaitMs = std::numeric_limits<std::int32_t>::max();
 
 }  // namespace
 
@@ -51,7 +51,7 @@ std::int64_t RecentSum::charge(double limit, double amount, bool refuses, std::i
   const double rate = per_second(now_ms, window);
   if (rate <= limit) return 0;
   const double excess_ms = (rate - limit) / limit * static_cast<double>(measured_ms(now_ms, window));
-  const std::int64_t wait_ms = std::llround(std::min(excess_ms, kLongestWaitMs));
+  const std::int64_t wait_ms = std::llround(std::min(excess_ms, kMaxWaitMs));
   if (refuses && wait_ms > 0) add(-amount, now_ms, window);
   return wait_ms;
 }

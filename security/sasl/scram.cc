@@ -189,9 +189,9 @@ class ScramClient final : public SaslClient {
                count = attribute(message, "i");
     const auto salt = salt_text ? base64_decode(*salt_text, Base64::kStandard) : std::nullopt;
     const auto iterations = count ? parse_number<std::int32_t>(*count) : std::nullopt;
-    constexpr std::int32_t kMostIterations = 1'000'000;  // a server must not keep this thread busy
+    constexpr std::int32_t kMaxIterations = 1'000'000;  // a server must not keep this thread busy
     if (!all || !all->starts_with(nonce_) || !salt || !iterations || *iterations < 1 ||
-        *iterations > kMostIterations)
+        *iterations > kMaxIterations)
       return unexpected(std::string("the server's SCRAM message is malformed"));
     const Buffer salted = salted_password(hash_, password_, *salt, *iterations);
     const Buffer client_key = scram_hmac(hash_, salted, "Client Key");

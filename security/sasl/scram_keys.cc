@@ -86,7 +86,7 @@ std::string scram_keys_text(const ScramKeys& keys) {
 }
 
 std::optional<ScramKeys> parse_scram_keys(ScramHash hash, std::string_view text) {
-  constexpr std::int32_t kMostIterations = 1'000'000;
+  constexpr std::int32_t kMaxIterations = 1'000'000;
   std::map<std::string, std::string, std::less<>> parts;
   for (const std::string& part : split(text, ',')) {
     const auto equals = part.find('=');
@@ -98,7 +98,7 @@ std::optional<ScramKeys> parse_scram_keys(ScramHash hash, std::string_view text)
   const auto iterations = parse_number<std::int32_t>(parts["iterations"]);
   if (!salt || salt->empty() || !stored || stored->size() != key_bytes(hash) || !server ||
       server->size() != key_bytes(hash) || !iterations || *iterations < kScramIterations ||
-      *iterations > kMostIterations)
+      *iterations > kMaxIterations)
     return std::nullopt;
   return ScramKeys{*salt, *stored, *server, *iterations};
 }

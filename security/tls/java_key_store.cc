@@ -17,7 +17,7 @@ constexpr std::uint32_t kMagic = 0xFEEDFEED, kJceksMagic = 0xCECECECE;
 constexpr std::string_view kWhitener = "Mighty Aphrodite";  // of the format's digest
 constexpr std::size_t kDigestBytes = SHA_DIGEST_LENGTH;
 constexpr std::int32_t kKeyTag = 1, kTrustedTag = 2, kSecretTag = 3;
-constexpr std::uint64_t kMostRounds = 5'000'000;  // as in Java
+constexpr std::uint64_t kMaxRounds = 5'000'000;  // as in Java
 constexpr const char* kDamaged = "the key store is damaged";
 
 using Digest = std::array<std::uint8_t, kDigestBytes>;
@@ -97,7 +97,7 @@ Buffer decrypt_of_jceks(ByteView bytes, std::string_view password, const ASN1_TY
       static_cast<PBEPARAM*>(ASN1_TYPE_unpack_sequence(ASN1_ITEM_rptr(PBEPARAM), parameters)));
   std::uint64_t rounds = 0;
   if (!given || ASN1_STRING_length(given->salt) != 8 || ASN1_INTEGER_get_uint64(&rounds, given->iter) != 1 ||
-      rounds == 0 || rounds > kMostRounds)
+      rounds == 0 || rounds > kMaxRounds)
     return {};
   const std::unique_ptr<EVP_MD, OpensslDeleter<EVP_MD_free>> md5(EVP_MD_fetch(nullptr, "MD5", nullptr));
   Buffer derived;

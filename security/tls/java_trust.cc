@@ -10,7 +10,7 @@
 namespace barnabas::security {
 namespace {
 
-constexpr int kLeastKeyBits = 80;  // of security; RSA with 1024 bits
+constexpr int kMinKeyBits = 80;  // of security; RSA with 1024 bits
 
 // It has the constraint CA:TRUE, or is a root from before such constraints.
 bool is_authority(X509& certificate) {
@@ -35,7 +35,7 @@ bool has_trusted_issuer(X509_STORE_CTX& chain, X509& leaf) {
   const bool found = any_trusted(chain, X509_get_issuer_name(&leaf), [&](X509& issuer) {
     EVP_PKEY* key = X509_get0_pubkey(&issuer);
     return is_authority(issuer) && X509_cmp_current_time(X509_get0_notAfter(&issuer)) > 0 &&
-           EVP_PKEY_get_security_bits(key) >= kLeastKeyBits && X509_verify(&leaf, key) == 1;
+           EVP_PKEY_get_security_bits(key) >= kMinKeyBits && X509_verify(&leaf, key) == 1;
   });
   ERR_pop_to_mark();
   return found;

@@ -16,7 +16,7 @@
 namespace barnabas::security {
 namespace {
 
-constexpr std::size_t kMostBytes = 16 * 1024 * 1024;
+constexpr std::size_t kMaxBytes = 16 * 1024 * 1024;
 
 int give_password(char* to, int size, int /*writes*/, void* password) {
   const auto& text = *static_cast<const std::string*>(password);
@@ -89,7 +89,7 @@ Result<StoreContent, std::string> read_store(const StoreSettings& store,
     if (content) return content;
     return about(key_password ? "ssl.keystore.key" : "ssl.truststore.certificates", content.error());
   }
-  auto bytes = read_file_bytes(store.location, FileKind::kAny, kMostBytes);
+  auto bytes = read_file_bytes(store.location, FileKind::kAny, kMaxBytes);
   if (!bytes) return about(key_password ? "the key store" : "the trust store", bytes.error());
   auto content = from_bytes(std::move(*bytes), store, key_password);
   return content ? std::move(content) : about(store.location, content.error());

@@ -85,7 +85,7 @@ class Decoder {
 
   bool read(const Type& type) {
     const Budget::Step step(budget_);
-    if (!step) return fail(concat("it is nested deeper than ", kMostDepth, " levels"));
+    if (!step) return fail(concat("it is nested deeper than ", kMaxDepth, " levels"));
     if (!has_room(0)) return false;
     if (form_ == Form::kPlain && type.meaning.kind != Meaning::Kind::kNone && type.kind != Kind::kString)
       return read_plain(type);

@@ -260,7 +260,7 @@ bool default_fits(const Field& field, Budget& budget) {
 }
 
 Result<Buffer, std::string> encode_value(const Type& type, const json::Value& value, Form form) {
-  Budget budget(4 * kMostSteps);
+  Budget budget(4 * kMaxSteps);
   Encoder encoder(budget, false);
   if (!encoder.write_all(type, value, form == Form::kPlain ? Notation::kPlain : Notation::kData))
     return unexpected(encoder.error());

@@ -39,7 +39,7 @@ Meaning decimal_meaning(const Type& type) {
   const std::int32_t precision = number_in(property_of(type, "precision")).value_or(0);
   return {.kind = Means::kDecimal,
           .scale = scale.value_or(0),
-          .precision = precision > 0 ? precision : kMostDecimalDigits};
+          .precision = precision > 0 ? precision : kMaxDecimalDigits};
 }
 
 bool has_scale_and_value(const Type& type) {

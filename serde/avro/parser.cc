@@ -13,7 +13,7 @@ using json::text_member;
 using json::Value;
 
 // Each type holds a copy of its namespace.
-constexpr std::size_t kMostNameBytes = 1000;
+constexpr std::size_t kMaxNameBytes = 1000;
 constexpr std::size_t kIndexBytes = 128;  // about what a name takes in a list and a map, beside its letters
 
 bool is_name(std::string_view name) {
@@ -88,7 +88,7 @@ class Parser {
 
   bool check_name(std::string_view name) {
     if (!use(kIndexBytes + 2 * name.size())) return false;
-    if (name.size() > kMostNameBytes) return fail("A name has more than ", kMostNameBytes, " bytes");
+    if (name.size() > kMaxNameBytes) return fail("A name has more than ", kMaxNameBytes, " bytes");
     return origin_ == Origin::kStored || is_name(name) ||
            fail("The name ", shown(name), " must have only letters, digits and '_', and no digit first");
   }
@@ -108,10 +108,10 @@ class Parser {
 
   // A definition may be repeated, but not changed. Two references may each have their own.
   const Type* first_definition(const Type& type) {
-    constexpr int kMostRepetitions = 100;
+    constexpr int kMaxRepetitions = 100;
     const Type* first = types_.named.at(type.label());
     if (first == &type || is_reference_) return first;
-    if (++repetitions_ <= kMostRepetitions &&
+    if (++repetitions_ <= kMaxRepetitions &&
         print_type(*first, Style::kResolved) == print_type(type, Style::kResolved))
       return first;
     fail("The type ", shown(type.label()), " is defined twice");
@@ -162,7 +162,7 @@ class Parser {
     type.name = qualified(*name, own_space != nullptr ? *own_space : space);
     type.doc = text_member(object, "doc");
     if (!check_name(type.name.simple)) return false;
-    if (type.name.space.size() > kMostNameBytes) return check_name(type.name.space);
+    if (type.name.space.size() > kMaxNameBytes) return check_name(type.name.space);
     if (const auto kind = kind_named(type.label()); kind && *kind <= Kind::kString)
       return fail("The name ", shown(type.label()), " is that of a primitive type");
     types_.named.emplace(type.label(), &type);
@@ -177,11 +177,11 @@ class Parser {
   }
 
   bool read_aliases(const Value& object, std::vector<std::string>& aliases) {
-    constexpr std::size_t kMostAliases = 100;
+    constexpr std::size_t kMaxAliases = 100;
     const Value* list = member(object, "aliases");
     if (list == nullptr) return true;
-    if (!list->is_array() || list->size() > kMostAliases || !std::ranges::all_of(*list, &Value::is_string))
-      return fail("The aliases must be a list of up to ", kMostAliases, " names");
+    if (!list->is_array() || list->size() > kMaxAliases || !std::ranges::all_of(*list, &Value::is_string))
+      return fail("The aliases must be a list of up to ", kMaxAliases, " names");
     for (const Value& item : *list) {
       const auto& alias = item.get_ref<const std::string&>();
       if (std::ranges::count(aliases, alias) == 0) aliases.push_back(alias);
@@ -262,7 +262,7 @@ class Parser {
 Result<void, std::string> add_types(Types& types, std::string_view text, Origin origin, bool is_reference) {
   auto document = json::parse(
       text,
-      {.what = "The schema", .depth_max = kMostDepth, .refuses_duplicates = false, .allows_comments = true});
+      {.what = "The schema", .depth_max = kMaxDepth, .refuses_duplicates = false, .allows_comments = true});
   if (!document) return unexpected(std::move(document.error()));
   if (auto fits = check_memory(types.bytes += bytes_in(*document)); !fits) return fits;
   Parser parser(types, origin, is_reference);

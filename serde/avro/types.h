@@ -56,7 +56,7 @@ struct Meaning {
   Kind kind = Kind::kNone;
   TimeUnit unit = {};
   std::int32_t scale = 0;
-  std::int32_t precision = kMostDecimalDigits;
+  std::int32_t precision = kMaxDecimalDigits;
 };
 
 struct Type;

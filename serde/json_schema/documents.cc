@@ -8,7 +8,7 @@
 namespace barnabas::serde::json_schema {
 namespace {
 
-constexpr std::size_t kMostAddressBytes = 2000;
+constexpr std::size_t kMaxAddressBytes = 2000;
 constexpr std::size_t kEntryBytes = 96;  // about what an entry of a map takes
 constexpr std::string_view kLinkKeywords[] = {"$ref", "$dynamicRef", "$recursiveRef"};
 
@@ -96,8 +96,8 @@ std::string_view unmet_form(std::string_view keyword, const Value& value) {
 // About the most memory of a compiled pattern. PCRE2 copies a group for each repetition in "(...){n,m}", up
 // to 64 KiB. It does not copy a class.
 std::size_t compiled_bytes(std::string_view pattern) {
-  constexpr std::size_t kMost = 64 * 1024;
-  std::size_t bytes = std::min(kMost, 16 * pattern.size());
+  constexpr std::size_t kMax = 64 * 1024;
+  std::size_t bytes = std::min(kMax, 16 * pattern.size());
   for (std::size_t at = pattern.find('{', pattern.find(')')); at != std::string_view::npos;
        at = pattern.find('{', at + 1)) {
     if (std::string_view("].dws").contains(pattern[at - 1])) continue;
@@ -105,7 +105,7 @@ std::size_t compiled_bytes(std::string_view pattern) {
         pattern.substr(at + 1, pattern.find_first_not_of("0123456789,", at + 1) - at - 1);
     if (counts.ends_with(',')) counts.remove_suffix(1);
     const auto count = parse_number<std::uint16_t>(counts.substr(counts.find(',') + 1));
-    bytes = std::min(kMost, bytes * (std::size_t{1} + count.value_or(0)));
+    bytes = std::min(kMax, bytes * (std::size_t{1} + count.value_or(0)));
   }
   return 256 + bytes;
 }
@@ -145,7 +145,7 @@ class Reader {
 
   bool add(std::string_view text, const std::string& name, Origin origin) {
     const std::string what = name.empty() ? "The schema" : "The reference " + shown(name);
-    auto parsed = json::parse(text, {.what = what, .depth_max = kMostDepth, .refuses_duplicates = false});
+    auto parsed = json::parse(text, {.what = what, .depth_max = kMaxDepth, .refuses_duplicates = false});
     if (!parsed) return fail(parsed.error());
     if (!use(bytes_in(*parsed))) return false;
     const Value& root = documents_.all.emplace_back(std::move(*parsed));
@@ -282,8 +282,8 @@ class Reader {
       anchors_.emplace(std::pair(place.resource, id->substr(1)), &node);
     } else if (id != nullptr && !id->empty()) {
       const std::string address = resolved_address(*place.base, id->substr(0, id->find('#')));
-      if (address.size() > kMostAddressBytes)
-        return fail("An $id has more than ", kMostAddressBytes, " bytes.");
+      if (address.size() > kMaxAddressBytes)
+        return fail("An $id has more than ", kMaxAddressBytes, " bytes.");
       if (!use(kEntryBytes + address.size())) return false;
       const std::string* base = &documents_.resources.emplace(address, &node).first->first;
       // Before 2019-09, an $id does not apply to the $ref beside it.

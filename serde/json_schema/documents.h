@@ -74,7 +74,7 @@ Problems reading_problems(const Documents& reader, const Documents& writer, Poli
 
 // The budget of a walk through a record.
 inline std::size_t steps_for(std::size_t text_bytes) {
-  return kMostSteps / 10 + 20 * text_bytes;
+  return kMaxSteps / 10 + 20 * text_bytes;
 }
 Result<void, std::string> validate_document(const Documents& documents, const Value& document,
                                             std::size_t text_bytes);

@@ -17,10 +17,10 @@ std::unique_ptr<BIGNUM, decltype(&BN_free)> big_number(const std::string& digits
 
 // The text after the "e". Sums with the result do not overflow.
 std::int64_t exponent_in(std::string_view text) {
-  constexpr std::int64_t kMost = INT64_MAX / 2;
+  constexpr std::int64_t kMax = INT64_MAX / 2;
   if (text.starts_with('+')) text.remove_prefix(1);
-  return std::clamp(parse_number<std::int64_t>(text).value_or(text.starts_with('-') ? -kMost : kMost), -kMost,
-                    kMost);
+  return std::clamp(parse_number<std::int64_t>(text).value_or(text.starts_with('-') ? -kMax : kMax), -kMax,
+                    kMax);
 }
 
 }  // namespace
@@ -69,11 +69,11 @@ bool Number::is_multiple_of(const Number& factor, Budget& budget) const {
 }
 
 std::string Number::text() const {
-  constexpr std::int64_t kMostZeros = 9;
+  constexpr std::int64_t kMaxZeros = 9;
   if (sign_ == 0) return "0";
   std::string text = digits_;
   const std::int64_t before_point = std::ssize(digits_) + exponent_;
-  if (exponent_ > kMostZeros || before_point < -kMostZeros)
+  if (exponent_ > kMaxZeros || before_point < -kMaxZeros)
     text += concat("e", exponent_);
   else if (exponent_ >= 0)
     text.append(static_cast<std::size_t>(exponent_), '0');

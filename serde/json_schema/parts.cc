@@ -49,7 +49,7 @@ std::vector<Part> own_parts(const Value& node) {
 }  // namespace
 
 Part part_of(const Documents& documents, const Value* node) {
-  for (std::size_t hops = 0; node != nullptr && hops < kMostDepth; ++hops) {  // $ref may form a circle
+  for (std::size_t hops = 0; node != nullptr && hops < kMaxDepth; ++hops) {  // $ref may form a circle
     if (node->is_boolean()) return {node->get<bool>() ? Kind::kAnything : Kind::kNothing};
     const auto link = documents.links.find(node);
     const bool is_link = link != documents.links.end();

@@ -8,7 +8,7 @@
 namespace barnabas::serde::json_schema {
 namespace {
 
-constexpr std::size_t kMostAppliedDepth = 4 * kMostDepth;  // a level of a record may take several schemas
+constexpr std::size_t kMaxAppliedDepth = 4 * kMaxDepth;  // a level of a record may take several schemas
 
 bool is_of_type(const Value& value, const Value& type) {
   if (type.is_array())
@@ -49,7 +49,7 @@ class Validation {
   // Adds to `outer` only if the value fits.
   bool fits(const Value& schema, const Value& value, Marks* outer = nullptr) {
     budget_.spend(1 + schema.size() / 8);
-    if (budget_.is_spent() || depth_ == kMostAppliedDepth) return give_up();
+    if (budget_.is_spent() || depth_ == kMaxAppliedDepth) return give_up();
     if (schema.is_boolean()) return schema.get<bool>() || fail("no value is allowed here");
     const auto base = documents_.bases.find(&schema);
     if (base != documents_.bases.end()) scope_.push_back(base->second);
@@ -278,11 +278,11 @@ class Validation {
   }
 
   bool has_needed_properties(const Value& schema, const Value& object, Marks& marks) {
-    constexpr std::size_t kMostSearched = 32;
+    constexpr std::size_t kMaxSearched = 32;
     std::vector<std::string_view> sorted;
     const auto has = [&](std::string_view name) {
       budget_.spend(1);
-      if (object.size() <= kMostSearched) return member(object, name) != nullptr;
+      if (object.size() <= kMaxSearched) return member(object, name) != nullptr;
       if (sorted.empty()) {
         for (const auto& property : object.get_ref<const Value::object_t&>())
           sorted.push_back(property.first);

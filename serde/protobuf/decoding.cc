@@ -54,7 +54,7 @@ class Decoder {
  public:
   // Without a form, it only checks the message.
   Decoder(ByteView bytes, std::optional<Form> form)
-      : bytes_(bytes), form_(form), budget_(kMostSteps + 32 * bytes.size()) {}
+      : bytes_(bytes), form_(form), budget_(kMaxSteps + 32 * bytes.size()) {}
 
   Result<std::string, std::string> run(const pb::Descriptor& type) {
     if (bytes_.size() > most_converted_bytes())
@@ -139,7 +139,7 @@ class Decoder {
     item.begin = item.end = rest.begin;
     if (wire == Wire::kGroupEnd) return true;
     if (wire == Wire::kGroup) {
-      if (depth >= kMostMessageDepth) return too_deep();
+      if (depth >= kMaxMessageDepth) return too_deep();
       for (Item inner{}; take_field(rest, bits, inner, depth + 1); item.end = rest.begin)
         if (static_cast<Wire>(bits & 7) == Wire::kGroupEnd) return bits == tag + 1;
       return false;
@@ -152,7 +152,7 @@ class Decoder {
     item.end = rest.begin;
     return true;
   }
-  bool too_deep() { return fail("it is nested deeper than ", kMostMessageDepth, " levels"); }
+  bool too_deep() { return fail("it is nested deeper than ", kMaxMessageDepth, " levels"); }
 
   // The known fields of a message, sorted by index. Several pieces are merged, and in a oneof the last member
   // counts.
@@ -191,7 +191,7 @@ class Decoder {
 
   // With `is_open`, it writes the fields into an object that has begun.
   bool message(const pb::Descriptor& type, Items pieces, bool is_open = false) {
-    if (depth_ == kMostMessageDepth) return too_deep();
+    if (depth_ == kMaxMessageDepth) return too_deep();
     const std::size_t held_before = held_bytes_;
     ++depth_;
     std::vector<Item> items;

@@ -77,7 +77,7 @@ bool takes_null(const Field& field) {
 class Encoder {
  public:
   Encoder(Buffer& out, Form form, std::size_t text_bytes)
-      : out_(out), form_(form), budget_(kMostSteps + 32 * text_bytes) {}
+      : out_(out), form_(form), budget_(kMaxSteps + 32 * text_bytes) {}
 
   Result<void, std::string> run(const pb::Descriptor& type, const Value& value) {
     if (message(type, value, nullptr) && spend(0)) return {};
@@ -150,7 +150,7 @@ class Encoder {
 
   // `owner` is the field that has the message, or null.
   bool message(const pb::Descriptor& type, const Value& value, const Field* owner, bool is_in_any = false) {
-    if (depth_ == kMostMessageDepth) return fail("it is nested deeper than ", kMostMessageDepth, " levels");
+    if (depth_ == kMaxMessageDepth) return fail("it is nested deeper than ", kMaxMessageDepth, " levels");
     Special special = is_in_any ? Special::kNone : special_of(type, form_);
     if (special >= Special::kTimestamp && value.is_object()) special = Special::kNone;
     ++depth_;

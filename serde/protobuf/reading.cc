@@ -48,15 +48,15 @@ bool is_of_confluent(const Option& option) {
 // Removes the options that the pool has refused. It reports only one for each element, so after some rounds
 // more options go: first all but Confluent's and the built-in ones, then all that do not change the data.
 void drop_options(File& file, const std::vector<const Option*>& refused, int round) {
-  constexpr int kExactRounds = 4, kMostRounds = 12;
+  constexpr int kExactRounds = 4, kMaxRounds = 12;
   for (const Option* option : refused) const_cast<Option*>(option)->clear_name();  // it is a part of `file`
   change_options(file, [round](pb::Message&, std::vector<Option>& options) {
     std::erase_if(options, [round](const Option& option) {
       if (option.name().empty()) return true;
-      if (round < kMostRounds)
+      if (round < kMaxRounds)
         return round >= kExactRounds && option.name(0).is_extension() && !is_of_confluent(option);
       const std::string name = option_name(option);
-      return round > kMostRounds || (name != "packed" && name != "map_entry" && name != "allow_alias");
+      return round > kMaxRounds || (name != "packed" && name != "map_entry" && name != "allow_alias");
     });
   });
 }

@@ -13,7 +13,7 @@ namespace barnabas::serde::protobuf {
 
 using Field = pb::FieldDescriptor;
 
-inline constexpr std::size_t kMostMessageDepth = 100;  // as in Protobuf's libraries
+inline constexpr std::size_t kMaxMessageDepth = 100;  // as in Protobuf's libraries
 
 // The errors of these three are sentences.
 Result<std::string, std::string> message_text(const pb::Descriptor& type, ByteView bytes, Form form);

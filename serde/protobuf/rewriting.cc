@@ -12,7 +12,7 @@ namespace {
 
 using FieldProto = pb::FieldDescriptorProto;
 
-constexpr int kMostNameParts = 16;  // of an option that is rewritten; each becomes a level
+constexpr int kMaxNameParts = 16;  // of an option that is rewritten; each becomes a level
 
 std::vector<const pb::FieldDescriptor*> fields_set_in(const pb::Message& message) {
   std::vector<const pb::FieldDescriptor*> fields;
@@ -61,7 +61,7 @@ std::vector<Option> uninterpreted(const pb::Message& options, const pb::Descript
                                                    : INT_MAX;
   });
   for (const pb::FieldDescriptor* field : fields) {
-    if ((bytes += printed_bytes(*known, *field)) > kMostSchemaBytes) break;
+    if ((bytes += printed_bytes(*known, *field)) > kMaxSchemaBytes) break;
     const int count = field->is_repeated() ? known->GetReflection()->FieldSize(*known, field) : 1;
     for (int at = 0; at < count; ++at) {
       Option& option = list.emplace_back();
@@ -204,7 +204,7 @@ void change_options(pb::Message& file, FunctionRef<void(pb::Message&, std::vecto
 void merge_options(std::vector<Option>& options) {
   std::vector<Option> merged;
   for (const Option& option : options) {
-    if (option.name_size() == 1 || option.name_size() > kMostNameParts) {
+    if (option.name_size() == 1 || option.name_size() > kMaxNameParts) {
       merged.push_back(option);
       continue;
     }
@@ -244,8 +244,8 @@ Result<File, std::string> as_written(File file, const pb::FileDescriptor& linked
     options = uninterpreted(message, *linked.pool(), factory, bytes);
     message.Clear();
   });
-  if (bytes > kMostSchemaBytes)
-    return unexpected(concat("As text, the options have more than ", kMostSchemaBytes, " bytes."));
+  if (bytes > kMaxSchemaBytes)
+    return unexpected(concat("As text, the options have more than ", kMaxSchemaBytes, " bytes."));
   return file;
 }
 

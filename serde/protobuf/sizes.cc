@@ -13,7 +13,7 @@ namespace barnabas::serde::protobuf {
 namespace {
 
 // libprotobuf's parsers recurse without a limit.
-constexpr std::size_t kMostBrackets = 64;
+constexpr std::size_t kMaxBrackets = 64;
 
 // Of all files together.
 struct Extent {
@@ -72,10 +72,10 @@ class Widths {
 // An upper bound, since a string may look like a message.
 std::size_t messages_in(std::string_view bytes, int depth) {
   using Wire = pb::internal::WireFormatLite;
-  constexpr int kDeepestMessage = 100;  // that libprotobuf parses
+  constexpr int kMaxParsedDepth = 100;  // that libprotobuf parses
   pb::io::CodedInputStream input(as_bytes(bytes).data(), static_cast<int>(bytes.size()));
   std::size_t count = 0;
-  while (const std::uint32_t tag = depth <= kDeepestMessage ? input.ReadTag() : 0) {
+  while (const std::uint32_t tag = depth <= kMaxParsedDepth ? input.ReadTag() : 0) {
     const Wire::WireType type = Wire::GetTagWireType(tag);
     std::uint32_t size = 0;
     if (type == Wire::WIRETYPE_START_GROUP || type == Wire::WIRETYPE_END_GROUP) {
@@ -99,7 +99,7 @@ void measure_text(const std::string& text, Extent& extent) {
   // Angles are counted alone: the value of an option may have a '>' without its '<'.
   std::size_t angles = 0, names = 0, package = 0, longest = 0;
   Widths widths;
-  for (bool is_package = false; tokens.Next() && extent.deepest <= kMostBrackets;) {
+  for (bool is_package = false; tokens.Next() && extent.deepest <= kMaxBrackets;) {
     const std::string& token = tokens.current().text;
     if (tokens.current().type == pb::io::Tokenizer::TYPE_IDENTIFIER) names += token.size() + 1;
     is_package |= token == "package" && scopes.size() == 1;
@@ -128,7 +128,7 @@ bool measure_binary(pb::io::CodedInputStream& input, const pb::Descriptor& type,
     const int begin = input.CurrentPosition();
     extent.add(depth);
     if (field != nullptr) fields += field->name() == "field" ? 1U : field->name() == "nested_type" ? 4U : 0U;
-    if (field != nullptr && field->message_type() != nullptr && (tag & 7) == 2 && depth <= kMostBrackets &&
+    if (field != nullptr && field->message_type() != nullptr && (tag & 7) == 2 && depth <= kMaxBrackets &&
         field->name() != "source_code_info") {
       const auto limit = input.ReadLengthAndPushLimit();
       if (!measure_binary(input, *field->message_type(), depth + 1, extent, inner)) return false;
@@ -162,8 +162,8 @@ Result<std::size_t, std::string> check_size(std::string_view text,
   Extent extent;
   measure(text, extent);
   for (const Referenced& one : references) measure(one.text, extent);
-  if (extent.deepest > kMostBrackets)
-    return unexpected(concat("The schema is nested deeper than ", kMostBrackets, " levels."));
+  if (extent.deepest > kMaxBrackets)
+    return unexpected(concat("The schema is nested deeper than ", kMaxBrackets, " levels."));
   if (auto fits = check_memory(extent.bytes()); !fits) return unexpected(std::move(fits.error()));
   return extent.bytes();
 }

@@ -7,7 +7,7 @@
 namespace barnabas::serde::protobuf {
 namespace {
 
-constexpr std::int64_t kNanos = 1'000'000'000, kMostDurationSeconds = 315'576'000'000;
+constexpr std::int64_t kNanos = 1'000'000'000, kMaxDurationSeconds = 315'576'000'000;
 constexpr std::int64_t kFirstSecond = -62'135'596'800, kLastSecond = 253'402'300'799;  // years 1 to 9999
 
 struct SpecialType {
@@ -89,7 +89,7 @@ Result<Scalars, std::string> duration_in(std::string_view text) {
   const std::size_t point = std::min(number.find('.'), number.size());
   const std::string_view fraction = number.substr(std::min(point + 1, number.size()));
   const auto seconds = parse_number<std::uint64_t>(number.substr(0, point));
-  if (!seconds || *seconds > std::uint64_t{kMostDurationSeconds} || fraction.size() > 9 ||
+  if (!seconds || *seconds > std::uint64_t{kMaxDurationSeconds} || fraction.size() > 9 ||
       fraction.find_first_not_of("0123456789") != std::string_view::npos)
     return unexpected(concat(shown(text), " is not a duration such as 1.5s"));
   const std::int64_t sign = is_negative ? -1 : 1;
@@ -111,7 +111,7 @@ Result<Scalars, std::string> decimal_in(Special special, std::string_view text, 
     return field != nullptr ? parse_number<std::int32_t>(parameter_of(*field, key)) : std::nullopt;
   };
   const std::int32_t precision = given("precision").value_or(0);
-  auto decimal = parse_decimal(text, given("scale"), precision > 0 ? precision : kMostDecimalDigits);
+  auto decimal = parse_decimal(text, given("scale"), precision > 0 ? precision : kMaxDecimalDigits);
   if (!decimal) return unexpected(std::move(decimal.error()));
   if (special == Special::kDebeziumDecimal) return Scalars{{decimal->scale}, std::move(decimal->unscaled)};
   // Java's readers round to the precision in the message, so it is the number of all digits.
@@ -150,7 +150,7 @@ std::optional<std::string> text_of_scalars(Special special, const Scalars& scala
     return concat('"', time.substr(0, time.find('.')), fraction_text(second), "Z\"");
   }
   if (special == Special::kDuration) {
-    if (!is_in(first, -kMostDurationSeconds, kMostDurationSeconds) ||
+    if (!is_in(first, -kMaxDurationSeconds, kMaxDurationSeconds) ||
         !is_in(second, first > 0 ? 0 : 1 - kNanos, first < 0 ? 0 : kNanos - 1))
       return std::nullopt;
     return concat(first < 0 || second < 0 ? "\"-" : "\"", std::abs(first), fraction_text(std::abs(second)),

@@ -36,13 +36,13 @@ void visit_messages(pb::RepeatedPtrField<pb::DescriptorProto>& messages, const s
                     TagVisitor visit) {
   for (pb::DescriptorProto& message : messages) {
     const std::string path = scope + message.name();
-    if (message.options().map_entry() || path.size() > kMostTagPathBytes) continue;
+    if (message.options().map_entry() || path.size() > kMaxTagPathBytes) continue;
     visit_meta(*message.mutable_options(), false, {path, "." + path}, visit);
     for (pb::FieldDescriptorProto& field : *message.mutable_field()) {
       const std::string usual = concat(path, ".", field.name());
       const std::string_view oneof =
           field.has_oneof_index() ? message.oneof_decl(field.oneof_index()).name() : std::string_view();
-      const std::string longer = oneof.empty() || oneof.size() > kMostTagPathBytes
+      const std::string longer = oneof.empty() || oneof.size() > kMaxTagPathBytes
                                      ? usual
                                      : concat(path, ".", oneof, ".", field.name());
       visit_meta(*field.mutable_options(), true, {usual, "." + usual, longer, "." + longer}, visit);

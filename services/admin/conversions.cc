@@ -30,7 +30,7 @@ std::string confluent_key(const json::Value& key) {
 Result<void, std::string> Conversions::check() const {
   if (!refuses_) return {};
   return unexpected(concat("The records of one request may need ", most_bytes(), " bytes and ",
-                           kMostTime.count(), " s for their conversion. Use fewer records at a time."));
+                           kMaxTime.count(), " s for their conversion. Use fewer records at a time."));
 }
 
 Result<Buffer, std::string> Conversions::encode(const serde::Schema& schema, std::string_view text,

@@ -21,7 +21,7 @@ std::string confluent_key(const json::Value& key);
 class Conversions {
  public:
   // Of the processor, for all that the thread does from now on, since parsing schemas takes time, too.
-  static constexpr std::chrono::seconds kMostTime{3};
+  static constexpr std::chrono::seconds kMaxTime{3};
 
   // The key and the value of a record are both converted, or neither.
   void begin_record() { refuses_ = is_spent(); }
@@ -34,7 +34,7 @@ class Conversions {
   Result<Buffer, std::string> encode_key(const serde::SchemaPtr& schema, const json::Value& key);
   Result<std::string, std::string> decode(const serde::Schema& schema, ByteView payload, serde::Form form);
   // Then the conversions of all further records fail.
-  bool is_spent() const { return time_of_thread() - began_ >= kMostTime || bytes_ > most_bytes(); }
+  bool is_spent() const { return time_of_thread() - began_ >= kMaxTime || bytes_ > most_bytes(); }
 
   static std::size_t most_bytes() { return serde::most_converted_bytes() * 2; }
 

@@ -43,9 +43,9 @@ void Job::require(const Right& right, std::string_view name) {
   if (!failed() && !rights.allows(right, name)) fail(cluster::cluster_error(refusal_for(right.type)));
 }
 
-void Job::await(const std::function<bool(Job&)>& shows, std::chrono::milliseconds patience) {
+void Job::await(const std::function<bool(Job&)>& shows, std::chrono::milliseconds timeout) {
   if (failed()) return;
-  cluster::await_change(requester, patience, [&](Requester& at) -> Outcome<bool> {
+  cluster::await_change(requester, timeout, [&](Requester& at) -> Outcome<bool> {
     Job look(*this, at);
     const bool is_shown = shows(look);
     if (look.failed()) return unexpected(look.error());

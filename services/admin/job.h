@@ -78,7 +78,7 @@ class Job : public Call {
   bool is_repeatable() const { return is_repeatable_; }
   // Waits until `shows` is true at each broker; see cluster::await_change.
   void await(const std::function<bool(Job&)>& shows,
-             std::chrono::milliseconds patience = std::chrono::seconds(2));
+             std::chrono::milliseconds timeout = std::chrono::seconds(2));
 
   // A parameter of the path as a number; fails with 404 if it is none.
   std::int32_t number(std::string_view name);

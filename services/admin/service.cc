@@ -1,6 +1,6 @@
 #include "services/admin/service.h"
 
-#include "services/admin/cluster/survey/watch.h"
+#include "services/admin/cluster/sampling/watch.h"
 
 namespace barnabas::services {
 

@@ -6,8 +6,8 @@ namespace {
 thread_local Workers* place_owner = nullptr;  // null unless the thread's task has a place
 thread_local std::chrono::steady_clock::time_point place_taken_at;
 
-constexpr std::chrono::milliseconds kLongestStandstill(40);
-constexpr std::chrono::seconds kLongestTurn(2);
+constexpr std::chrono::milliseconds kMaxStandstill(40);
+constexpr std::chrono::seconds kMaxTurn(2);
 
 }  // namespace
 
@@ -18,8 +18,7 @@ void Workers::step_aside() {
 void Workers::note_stall() {
   if (place_owner == nullptr) return;
   const auto now = std::chrono::steady_clock::now();
-  if (now - place_owner->last_end_.load() > kLongestStandstill || now - place_taken_at > kLongestTurn)
-    step_aside();
+  if (now - place_owner->last_end_.load() > kMaxStandstill || now - place_taken_at > kMaxTurn) step_aside();
 }
 
 void Workers::run(Task work) {

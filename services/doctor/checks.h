@@ -5,8 +5,8 @@
 #include <span>
 #include <string_view>
 
-#include "services/admin/cluster/survey/history.h"
-#include "services/admin/cluster/survey/observations.h"
+#include "services/admin/cluster/sampling/history.h"
+#include "services/admin/cluster/sampling/observations.h"
 #include "services/admin/job.h"
 #include "services/doctor/finding.h"
 

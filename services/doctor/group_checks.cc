@@ -137,7 +137,7 @@ std::set<std::string> awaited_topics(const Examination& known) {
 // The list of topics leaves out those that the doctor may not describe, so the cluster confirms the names.
 std::vector<Subscription> missing_subscriptions(Job& job, const Examination& known,
                                                 const cluster::GroupStates& groups) {
-  constexpr std::size_t kNamesMax = 100;
+  constexpr std::size_t kMaxNames = 100;
   std::vector<Subscription> missing;
   std::set<std::string> names;
   for (const cluster::GroupState& group : groups) {
@@ -146,7 +146,7 @@ std::vector<Subscription> missing_subscriptions(Job& job, const Examination& kno
                           sampled->second.occupied_ms != 0 && sampled->second.empty_ms == 0;
     for (const GroupMember& member : group.info.members)
       for (const std::string& topic : member.topics)
-        if (names.size() < kNamesMax && visible_topic(known, topic) == nullptr && names.insert(topic).second)
+        if (names.size() < kMaxNames && visible_topic(known, topic) == nullptr && names.insert(topic).second)
           missing.push_back({topic, group.info.group_id, member.client_id, member.client_host,
                              was_seen ? sampled->second.occupied_ms : known.now_ms});
   }

@@ -105,7 +105,7 @@ Reading reading_of(const GroupFacts& facts, const GroupMember& member, const Top
   const std::int64_t recent_ms = facts.now_ms - facts.patience_ms / 2 - 1000;
   Reading reading{found->second.since_ms > recent_ms ? kTooEarly : kStopped};
   for (const cluster::PartitionReader& reader : found->second.readers) {
-    if (reader.client_id != member.client_id.substr(0, ClientEvents::kTextBytesMax)) continue;
+    if (reader.client_id != member.client_id.substr(0, ClientEvents::kMaxTextBytes)) continue;
     if (reader.repeats >= 3 && reader.repeated_ms > std::max(recent_ms, reader.advanced_ms) &&
         reader.host == plain_host(member.client_host))
       return {kRepeats, &reader};
@@ -337,11 +337,11 @@ Findings stuck_members(const GroupFacts& facts) {
 
 // Compares the lowest lags in the thirds of the time, so that bursts and the rhythm of commits do not count.
 std::optional<Finding> growing_lag(const GroupFacts& facts) {
-  constexpr std::size_t kLeastPoints = 6;
+  constexpr std::size_t kMinPoints = 6;
   std::span<const cluster::LagPoint> points = facts.progress.lags;
-  if (points.size() < kLeastPoints || facts.group.members.empty()) return std::nullopt;
+  if (points.size() < kMinPoints || facts.group.members.empty()) return std::nullopt;
   const cluster::LagPoint& last = points.back();
-  while (points.size() > kLeastPoints && last.time_ms - points[1].time_ms >= facts.patience_ms)
+  while (points.size() > kMinPoints && last.time_ms - points[1].time_ms >= facts.patience_ms)
     points = points.subspan(1);
   const std::int64_t span_ms = last.time_ms - points.front().time_ms;
   if (span_ms < facts.patience_ms || facts.sampled_ms - last.time_ms > span_ms / 2) return std::nullopt;

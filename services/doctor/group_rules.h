@@ -6,8 +6,8 @@
 #include <optional>
 #include <span>
 
-#include "services/admin/cluster/survey/observations.h"
-#include "services/admin/cluster/survey/progress.h"
+#include "services/admin/cluster/sampling/observations.h"
+#include "services/admin/cluster/sampling/progress.h"
 #include "services/doctor/finding.h"
 
 namespace barnabas::services::doctor {

@@ -12,7 +12,7 @@
 namespace barnabas::services::doctor {
 namespace {
 
-constexpr std::size_t kComparedMax = 100;
+constexpr std::size_t kMaxCompared = 100;
 
 bool is_separator(char letter) {
   return letter == '-' || letter == '_' || letter == '.';
@@ -79,7 +79,7 @@ std::optional<Finding> unknown_topic(const std::string& name, std::span<const To
 }  // namespace
 
 bool looks_like_typo(std::string_view name, std::string_view other) {
-  constexpr std::size_t kShortestWord = 4;
+  constexpr std::size_t kMinWord = 4;
   if (name == other || std::max(name.size(), other.size()) - std::min(name.size(), other.size()) > 3)
     return false;
   // The digits of "v1-2" and "v12" are the same, but those names differ on purpose.
@@ -88,7 +88,7 @@ bool looks_like_typo(std::string_view name, std::string_view other) {
   const std::string_view word = word_at(name, at), other_word = word_at(other, at);
   if (digits_of(word) != digits_of(other_word)) return false;
   if (letters_of(name) == letters_of(other)) return true;
-  if (std::max(word.size(), other_word.size()) < kShortestWord || word.size() + other_word.size() > 128 ||
+  if (std::max(word.size(), other_word.size()) < kMinWord || word.size() + other_word.size() > 128 ||
       name.substr(word.end() - name.begin()) != other.substr(other_word.end() - other.begin()) ||
       edit_distance(word, other_word) != 1)
     return false;
@@ -103,7 +103,7 @@ Findings misspelled_topics(std::span<const ClientEvent> events, std::span<const 
   std::map<std::string_view, const ClientEvent*> created;  // the first request for each
   for (const ClientEvent& event : events | std::views::reverse)
     if (event.kind == ClientEvent::Kind::kCreatedTopic && has_topic(topics, event.subject) &&
-        (created.size() < kComparedMax || created.contains(event.subject)))
+        (created.size() < kMaxCompared || created.contains(event.subject)))
       created[event.subject] = &event;
   Findings findings;
   for (const auto& entry : created) {
@@ -137,7 +137,7 @@ Findings unknown_topics(std::span<const ClientEvent> events, std::span<const Sub
                         std::span<const Topic> topics, std::int64_t now_ms, std::int64_t patience_ms) {
   Findings findings;
   std::set<std::string_view> reported;
-  for (const Subscription& one : subscriptions | std::views::take(kComparedMax)) {
+  for (const Subscription& one : subscriptions | std::views::take(kMaxCompared)) {
     if (reported.contains(one.topic)) continue;
     auto finding = unknown_topic(one.topic, topics, now_ms - one.since_ms >= patience_ms);
     if (!finding) continue;

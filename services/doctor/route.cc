@@ -9,7 +9,7 @@
 namespace barnabas::services::doctor {
 namespace {
 
-constexpr std::int64_t kPatienceSeconds = 120, kPatienceSecondsMax = 3600;
+constexpr std::int64_t kPatienceSeconds = 120, kMaxPatienceSeconds = 3600;
 constexpr std::size_t kConsequencesShown = 50;
 
 bool may_see(const Job& job, const Finding& finding) {
@@ -56,8 +56,8 @@ Json unasked_brokers(const Examination& known) {
 Json examine(Job& job) {
   const auto text = job.request.query_value("patience_seconds");
   const std::int64_t seconds = text ? parse_number<std::int64_t>(*text).value_or(0) : kPatienceSeconds;
-  if (seconds < 1 || seconds > kPatienceSecondsMax)
-    return job.refuse(concat("'patience_seconds' must be an integer from 1 to ", kPatienceSecondsMax, "."));
+  if (seconds < 1 || seconds > kMaxPatienceSeconds)
+    return job.refuse(concat("'patience_seconds' must be an integer from 1 to ", kMaxPatienceSeconds, "."));
   const Examination known = begin_examination(job, seconds * 1000);
   if (job.failed()) return {};
   Findings all;

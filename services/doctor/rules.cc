@@ -279,11 +279,11 @@ Finding offline_replicas(const std::string& topic, std::span<const std::int32_t>
 
 std::optional<Finding> filling_disk(const cluster::DiskName& name, const cluster::DiskUse& now,
                                     const std::deque<std::pair<std::int64_t, cluster::DiskUse>>& earlier) {
-  constexpr std::size_t kLeastSamples = 7;
+  constexpr std::size_t kMinSamples = 7;
   // Bytes in a second, in the slower half of the samples, so that a burst does not count. Space that other
   // programs take does not count either.
   std::int64_t rate = 0;
-  if (earlier.size() >= kLeastSamples) {
+  if (earlier.size() >= kMinSamples) {
     const auto between = [](const auto& from, const auto& to) {
       const std::int64_t bytes = std::min(from.second.usable_bytes - to.second.usable_bytes,
                                           to.second.log_bytes - from.second.log_bytes);

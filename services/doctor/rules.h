@@ -13,8 +13,8 @@
 
 #include "protocol/messages/describe_quorum_response.h"
 #include "services/admin/cluster/damaged_replica.h"
-#include "services/admin/cluster/survey/history.h"
-#include "services/admin/cluster/survey/observations.h"
+#include "services/admin/cluster/sampling/history.h"
+#include "services/admin/cluster/sampling/observations.h"
 #include "services/doctor/finding.h"
 
 namespace barnabas::services::doctor {

@@ -11,16 +11,16 @@
 namespace barnabas::registry {
 namespace {
 
-constexpr std::size_t kMostItems = 1000;  // of each list and object in metadata and rules
+constexpr std::size_t kMaxItems = 1000;  // of each list and object in metadata and rules
 constexpr const char* kRuleLists[] = {"migrationRules", "domainRules", "encodingRules"};
 
 bool is_object_or_null(const Value& value) {
-  return value.is_null() || (value.is_object() && value.size() <= kMostItems);
+  return value.is_null() || (value.is_object() && value.size() <= kMaxItems);
 }
 
 bool are_texts(const Value& list) {
   return list.is_null() ||
-         (list.is_array() && list.size() <= kMostItems && std::ranges::all_of(list, &Value::is_string));
+         (list.is_array() && list.size() <= kMaxItems && std::ranges::all_of(list, &Value::is_string));
 }
 
 bool are_scalars(const Value& object) {
@@ -100,7 +100,7 @@ Outcome<Value> read_metadata(const Value& given) {
   if (!given.is_object() || !is_object_or_null(tags) || !std::ranges::all_of(tags, are_texts) ||
       !are_scalars(properties) || !are_texts(sensitive))
     return failure(Code::kInvalidSchema, "Metadata must be {tags: {PATH: [TAG]}, properties: {NAME: TEXT}, ",
-                   "sensitive: [NAME]}, with up to ", kMostItems, " items in each.");
+                   "sensitive: [NAME]}, with up to ", kMaxItems, " items in each.");
   std::map<std::string, Value> sorted_tags;
   for (const auto& item : tags.items()) sorted_tags[item.key()] = sorted_texts(item.value());
   Value metadata = Value::object();
@@ -116,8 +116,8 @@ Outcome<Value> read_rule_set(const Value& given) {
   Value rule_set = Value::object();
   for (const char* kind : kRuleLists) {
     const Value& rules = member_or_null(given, kind);
-    if (!rules.is_null() && !(rules.is_array() && rules.size() <= kMostItems))
-      return failure(Code::kInvalidRuleSet, kind, " must be a list of up to ", kMostItems, " rules.");
+    if (!rules.is_null() && !(rules.is_array() && rules.size() <= kMaxItems))
+      return failure(Code::kInvalidRuleSet, kind, " must be a list of up to ", kMaxItems, " rules.");
     std::set<std::string> names;
     for (const Value& one : rules) {
       auto rule = read_rule(one, kind == kRuleLists[0]);

@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::chrono::seconds kTimeForChange(10);
 constexpr std::chrono::seconds kTimeForCatchingUp(3);  // then a route gets what this instance has, if it may
-constexpr std::chrono::seconds kLongestWait(45);       // in a pool; the server gives up after 60 s
-constexpr std::size_t kMostSmallBodyBytes = 64 << 10;
+constexpr std::chrono::seconds kMaxWait(45);           // in a pool; the server gives up after 60 s
+constexpr std::size_t kMaxSmallBodyBytes = 64 << 10;
 constexpr std::size_t kRequestBytes = 2048;  // about the memory of a request beside its body
 
 // Whether a state that lacks the latest changes may answer, if it has the schema.
@@ -117,7 +117,7 @@ void Service::serve(const Route& route, http::RequestPtr request, http::Responde
     if (reply) return responder.send(response_for(*request, std::move(reply)));
   }
   // The server's own limit ends with the connection, and does not cover the callers in this process.
-  const bool is_large = request->body.size() > kMostSmallBodyBytes;
+  const bool is_large = request->body.size() > kMaxSmallBodyBytes;
   const std::size_t bytes = request->body.size() + kRequestBytes, others = held_bytes_.fetch_add(bytes);
   std::shared_ptr<void> held(nullptr, [this, bytes](void*) { held_bytes_ -= bytes; });
   const std::int64_t most_bytes = shares::kRegistryRequests.bytes();
@@ -145,7 +145,7 @@ Outcome<Reply> Service::run(const Job& job) {
   // The wait for other costly requests is no fault of the cluster.
   const auto now = std::chrono::steady_clock::now();
   const auto began =
-      job.is_costly && now < job.began + kLongestWait && store_->trouble().empty() ? now : job.began;
+      job.is_costly && now < job.began + kMaxWait && store_->trouble().empty() ? now : job.began;
   const auto decide = [&](const State& state, std::string_view cluster_id) {
     return answer_within(job.is_costly ? turns_ : no_turns_, job.route, *job.request, state, options_,
                          cluster_id);

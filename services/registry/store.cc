@@ -19,8 +19,8 @@ using std::chrono::steady_clock;
 
 const Logger store_logger("registry.Store");
 
-constexpr std::size_t kMostDigests = 1000;
-constexpr milliseconds kIdleInterval(1000), kFirstPause(2), kLongestPause(50), kPauseOfWriter(20);
+constexpr std::size_t kMaxDigests = 1000;
+constexpr milliseconds kIdleInterval(1000), kFirstPause(2), kMaxPause(50), kPauseOfWriter(20);
 constexpr std::chrono::seconds kQuietTime(3), kWarningInterval(30);
 
 std::optional<std::string_view> text_of(std::optional<ByteView> bytes) {
@@ -56,7 +56,7 @@ Result<void, Error> Store::Copy::add(ByteView batches, const std::string& topic)
     next_sequence = batch.last_sequence() == INT32_MAX ? 0 : batch.last_sequence() + 1;
     ++batch_count;
     digests.push_back(digest_of(batch));
-    if (digests.size() > kMostDigests) digests.pop_front();
+    if (digests.size() > kMaxDigests) digests.pop_front();
   };
   const auto see = [&](const client::ReceivedRecord& one) {
     const std::string why = state.apply(text_of(one.record->key).value_or(""), text_of(one.record->value),
@@ -110,7 +110,7 @@ void Store::follow() {
       store_logger.warn(trouble_, " Trying again");
       next_warning = steady_clock::now() + kWarningInterval;
     }
-    pause = std::clamp(2 * pause, kFirstPause, kLongestPause);
+    pause = std::clamp(2 * pause, kFirstPause, kMaxPause);
     wanted_.wait_for(lock, pause, [this]() REQUIRES(mutex_) { return is_stopped_; });
   }
 }

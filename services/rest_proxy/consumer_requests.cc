@@ -18,10 +18,10 @@ namespace {
 using security::Operation;
 using security::ResourceType;
 
-constexpr std::size_t kListedMax = 10'000;  // topics or partitions in a body
-constexpr std::size_t kTopicBytesMax = 249, kPatternBytesMax = 1'000;
-constexpr std::int64_t kLongestPollMs = 30'000;
-constexpr std::size_t kConvertedBytesMax = 32 << 20;
+constexpr std::size_t kMaxListed = 10'000;  // topics or partitions in a body
+constexpr std::size_t kMaxTopicBytes = 249, kMaxPatternBytes = 1'000;
+constexpr std::int64_t kMaxPollMs = 30'000;
+constexpr std::size_t kMaxConvertedBytes = 32 << 20;
 
 void refuse(ConsumerCall& call, std::unexpected<Response> why) {
   call.responder.send(std::move(why.error()));
@@ -49,15 +49,15 @@ void send_nothing(ConsumerCall call) {
 }
 
 Checked<void> check_topic(const ConsumerCall& call, const std::string& topic, Operation operation) {
-  if (topic.empty() || topic.size() > kTopicBytesMax)
-    return invalid(concat("The name of a topic has 1 to ", kTopicBytesMax, " bytes."));
+  if (topic.empty() || topic.size() > kMaxTopicBytes)
+    return invalid(concat("The name of a topic has 1 to ", kMaxTopicBytes, " bytes."));
   return call.rights.require({operation, ResourceType::kTopic}, topic);
 }
 
 Checked<const Json*> list_in(const ConsumerCall& call, std::string_view name) {
   const Json* list = JsonFields(call.body).array(name);
-  if (list == nullptr || list->size() > kListedMax)
-    return invalid(concat("'", name, "' must be a list of at most ", kListedMax, " items."));
+  if (list == nullptr || list->size() > kMaxListed)
+    return invalid(concat("'", name, "' must be a list of at most ", kMaxListed, " items."));
   return list;
 }
 
@@ -105,8 +105,8 @@ Checked<client::Subscription> subscription_in(const ConsumerCall& call) {
   if (const auto pattern = fields.text("topic_pattern"); pattern && !pattern->empty()) {
     if (const Json* topics = fields.array("topics"); topics != nullptr && !topics->empty())
       return refusal(Code::kWrongState, "A subscription has either 'topics' or 'topic_pattern'.");
-    if (pattern->size() > kPatternBytesMax)
-      return invalid(concat("'topic_pattern' has at most ", kPatternBytesMax, " bytes."));
+    if (pattern->size() > kMaxPatternBytes)
+      return invalid(concat("'topic_pattern' has at most ", kMaxPatternBytes, " bytes."));
     const auto regex = std::make_shared<const RE2>(*pattern, RE2::Quiet);
     if (!regex->ok()) return invalid(concat("'topic_pattern' is invalid: ", regex->error()));
     subscription.matches = [regex, rights = call.rights](const std::string& topic) {
@@ -273,7 +273,7 @@ struct Conversion {
     Response response{.body = "[", .content_type = media_type_of(format)};
     CallerSchemas schemas(parts.service, rights);
     std::size_t sent = 0;
-    const std::size_t most_bytes = std::min(kConvertedBytesMax, Conversions::most_bytes());
+    const std::size_t most_bytes = std::min(kMaxConvertedBytes, Conversions::most_bytes());
     for (; sent < records.size() && response.body.size() < most_bytes && !schemas.conversions.is_spent();
          ++sent) {
       LargeWork::note(response.body.size());
@@ -320,7 +320,7 @@ void poll(ConsumerCall call) {
     if (given) given = std::min(*given < 0 ? usual : *given, most);
     return given;
   };
-  const auto timeout_ms = number("timeout", call.consumer.poll_timeout.count(), kLongestPollMs);
+  const auto timeout_ms = number("timeout", call.consumer.poll_timeout.count(), kMaxPollMs);
   const auto bytes = number("max_bytes", shares::kOneRestConsumer.bytes(), shares::kOneRestConsumer.bytes());
   if (!timeout_ms || !bytes)
     return call.responder.send(error_response(400, "'timeout' and 'max_bytes' must be numbers."));

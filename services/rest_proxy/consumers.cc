@@ -15,9 +15,9 @@ const Logger consumers_logger("admin.RestProxy");
 constexpr std::string_view kSettings =
     "name, id, format, auto.offset.reset, auto.commit.enable, consumer.request.timeout.ms, requestWaitMs, "
     "fetch.min.bytes, responseMinBytes";
-constexpr std::size_t kInstancesMax = 1000;
-constexpr std::size_t kNameBytesMax = 255;
-constexpr std::size_t kTurnsMax = 16;  // of one instance
+constexpr std::size_t kMaxInstances = 1000;
+constexpr std::size_t kMaxNameBytes = 255;
+constexpr std::size_t kMaxTurns = 16;  // of one instance
 constexpr std::chrono::seconds kUntilClosed{2}, kBetweenGuards{1};
 
 Response no_instance() {
@@ -66,13 +66,13 @@ Checked<Json> Consumers::create(const Request& request) {
   if (!format)
     return refusal(Code::kConsumerSetting, "'format' must be binary, json, avro, jsonschema or protobuf.");
   if (auto usable = check_usable(*format, parts_); !usable) return unexpected(std::move(usable.error()));
-  if (name.empty() || std::max(name.size(), group.size()) > kNameBytesMax)
+  if (name.empty() || std::max(name.size(), group.size()) > kMaxNameBytes)
     return refusal(Code::kConsumerSetting,
-                   concat("Group and name must have 1 to ", kNameBytesMax, " bytes."));
+                   concat("Group and name must have 1 to ", kMaxNameBytes, " bytes."));
   const Key key(group, name);
   if (entries_.contains(key)) return refusal(Code::kNameTaken, "The group has an instance of this name.");
-  if (entries_.size() == kInstancesMax)
-    return refusal(Code::kRetriable, concat("There are ", kInstancesMax, " consumers. Delete one first."));
+  if (entries_.size() == kMaxInstances)
+    return refusal(Code::kRetriable, concat("There are ", kMaxInstances, " consumers. Delete one first."));
   const auto entry = entries_[key] = std::make_shared<Entry>(
       Entry{{parts_, post_,
              std::make_shared<Instance>(parts_.cluster, parts_.connect(), post_, std::move(*settings)),
@@ -157,7 +157,7 @@ void Consumers::enqueue(const RequestPtr& request, Responder responder, const Co
   if (found == entries_.end() || found->second->is_closing || found->second->owner != request->user)
     return responder.send(no_instance());
   Entry& entry = *found->second;
-  if (entry.turns.size() == kTurnsMax)
+  if (entry.turns.size() == kMaxTurns)
     return responder.send(
         refusal(Code::kRetriable, "Too many requests are waiting for this instance.").error());
   const Instance::Time arrived = std::chrono::steady_clock::now();

@@ -127,7 +127,7 @@ Checked<std::string> decode(CallerSchemas& schemas, Format format, ByteView byte
   if (!text) return refusal(Code::kConversion, text.error());
   // Confluent's proxy names the branch of a union only within another type.
   if (format == Format::kAvro && known->schema->name() == "union" && text->starts_with('{')) {
-    const auto branch = json::parse(*text, {.depth_max = serde::kMostDepth + 1, .refuses_duplicates = false});
+    const auto branch = json::parse(*text, {.depth_max = serde::kMaxDepth + 1, .refuses_duplicates = false});
     if (branch) return json::print(branch->front());
   }
   return std::move(*text);

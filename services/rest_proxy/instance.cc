@@ -19,7 +19,7 @@ const Logger instance_logger("admin.RestProxy");
 constexpr milliseconds kUntilSettled(10'000), kForRequests(10'000), kUntilRetry(100);
 // After the first records, a poll waits this long for those of other brokers.
 constexpr milliseconds kLinger(25);
-constexpr std::size_t kPolledRecordsMax = 50'000;
+constexpr std::size_t kMaxPolledRecords = 50'000;
 
 client::ConsumerOptions consumer_options(const Instance::Settings& settings) {
   return {.reset = settings.reset,
@@ -331,7 +331,7 @@ bool Instance::take(const client::ReceivedRecord& received) {
   const records::RecordView& record = *received.record;
   const std::size_t bytes = (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
   Records& records = poll_->records;
-  if (!records.empty() && (bytes > poll_->bytes_left || records.size() == kPolledRecordsMax)) return false;
+  if (!records.empty() && (bytes > poll_->bytes_left || records.size() == kMaxPolledRecords)) return false;
   if (records.empty()) end_poll_after(kLinger);
   poll_->bytes_left -= std::min(bytes, poll_->bytes_left);
   ConsumedRecord& added =

@@ -15,7 +15,7 @@
 namespace barnabas::services::rest_proxy {
 
 // For the server: each consumer may keep a connection while it polls.
-inline constexpr std::size_t kConnectionsMax = 1200;
+inline constexpr std::size_t kMaxConnections = 1200;
 
 // Names in comments are those of Confluent's settings.
 struct Options {

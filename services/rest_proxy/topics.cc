@@ -18,7 +18,7 @@ namespace {
 using cluster::OffsetSearch;
 
 constexpr std::chrono::seconds kUntilCreated{2};
-constexpr std::size_t kProducedRecordsMax = 100'000;
+constexpr std::size_t kMaxProducedRecords = 100'000;
 
 // One request, on a thread that may block.
 struct Asked {
@@ -126,8 +126,8 @@ Checked<Json> get_offsets(const Asked& asked) {
 
 // Redpanda's way to read without a group. Returns the body; does not wait for new records.
 Checked<std::string> records_from_offset(const Asked& asked, Format format) {
-  constexpr std::int64_t kMostBytes = 1 << 20;
-  constexpr std::int32_t kMostRecords = 10'000;
+  constexpr std::int64_t kMaxBytes = 1 << 20;
+  constexpr std::int32_t kMaxRecords = 10'000;
   const auto partition = partition_in_path(asked, find_topic(asked));
   if (!partition) return unexpected(partition.error());
   const auto number = [&asked](std::string_view name, std::int64_t otherwise) {
@@ -135,13 +135,13 @@ Checked<std::string> records_from_offset(const Asked& asked, Format format) {
         .value_or(-1);
   };
   std::int64_t offset = number("offset", -1);
-  const std::int64_t bytes = std::min(number("max_bytes", kMostBytes), kMostBytes);
+  const std::int64_t bytes = std::min(number("max_bytes", kMaxBytes), kMaxBytes);
   if (offset < 0 || bytes < 1) return invalid("'offset' must be 0 or more, and 'max_bytes' 1 or more.");
   std::vector<Record> records;
   // A page is empty after many aborted records, and the caller could not get past them.
   for (std::int64_t before = -1; records.empty() && offset > before;) {
     auto page = cluster::read_records(
-        asked.requester, {asked.topic_name(), partition->index, FromOffsets{{offset}}, kMostRecords, bytes});
+        asked.requester, {asked.topic_name(), partition->index, FromOffsets{{offset}}, kMaxRecords, bytes});
     if (!page) return refusal(page.error());
     records = std::move(page->records);
     before = std::exchange(offset, page->partitions.at(0).next_offset);
@@ -228,7 +228,7 @@ Checked<Batch> read_batch(const Asked& asked) {
       body_of(asked.request, "records, key_schema, key_schema_id, value_schema, value_schema_id");
   if (!body) return unexpected(body.error());
   const Json* records = JsonFields(*body).array("records");
-  const std::size_t most = std::min(kProducedRecordsMax, most_written_records());
+  const std::size_t most = std::min(kMaxProducedRecords, most_written_records());
   if (records == nullptr || records->empty() || records->size() > most)
     return invalid(concat("'records' must be a list of 1 to ", most, " records."));
   Batch batch;

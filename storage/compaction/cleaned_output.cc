@@ -9,7 +9,7 @@ namespace {
 // Bytes after which the disk starts to write. One large sync at the end would delay other disk access,
 // including appends.
 constexpr std::int64_t kSyncBytes = 8 << 20;
-constexpr std::int64_t kInt32Max = std::numeric_limits<std::int32_t>::max();
+constexpr std::int64_t kMaxInt32 = std::numeric_limits<std::int32_t>::max();
 
 }  // namespace
 
@@ -32,7 +32,7 @@ StorageResult<void> CleanedOutput::note(const records::BatchView& batch) {
   const auto size = static_cast<std::int64_t>(batch.size_in_bytes());
   const Segment& segment = *segments_.back();
   const std::int64_t used = segment.size() + added_bytes_;
-  if (used > 0 && (used + size > kInt32Max || batch.last_offset() - segment.base_offset() > kInt32Max)) {
+  if (used > 0 && (used + size > kMaxInt32 || batch.last_offset() - segment.base_offset() > kMaxInt32)) {
     if (auto done = write(); !done) return done;
     if (auto done = begin(batch.base_offset()); !done) return done;
   }

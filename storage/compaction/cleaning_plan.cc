@@ -11,7 +11,7 @@ namespace {
 const Logger plan_logger("storage.LogCleaner");
 constexpr std::int64_t kOffsetSpan = std::numeric_limits<std::int32_t>::max();
 // The replacement of a group cannot be stopped, and may sync the directory once for each segment.
-constexpr std::size_t kMostSegmentsInGroup = 256;
+constexpr std::size_t kMaxSegmentsInGroup = 256;
 
 std::int64_t bytes_of(std::span<const std::shared_ptr<Segment>> segments) {
   std::int64_t bytes = 0;
@@ -104,7 +104,7 @@ IoResult<std::vector<SegmentRun>> group_segments(std::span<const std::shared_ptr
     if (!own) return std::unexpected(own.error());
     const std::int64_t next = i + 1 < segments.size() ? segments[i + 1]->base_offset() : end;
     const bool joins =
-        !groups.empty() && groups.back().size() < kMostSegmentsInGroup &&
+        !groups.empty() && groups.back().size() < kMaxSegmentsInGroup &&
         bytes + segment->size() <= config.segment_bytes &&
         index.offsets + own->offsets <= config.segment_index_bytes &&
         index.times + own->times <= config.segment_index_bytes &&

@@ -14,7 +14,7 @@ namespace {
 const Logger checker_logger("storage.LogChecker");
 
 // What the opening of a segment counts as, and what a suspicion reads.
-constexpr std::int64_t kLeastCheckBytes = 16 << 10;
+constexpr std::int64_t kMinCheckBytes = 16 << 10;
 constexpr std::int64_t kSuspectBytes = 1 << 20;
 constexpr int kLooksInStep = 100;  // each reads the status of a few files
 
@@ -75,7 +75,7 @@ void LogChecker::step(FunctionRef<std::vector<std::shared_ptr<Log>>()> all_logs)
     const auto log = waiting_.back().lock();
     if (log && end_offset_ < 0) end_offset_ = log->log_end_offset();
     const auto checked = log ? check_part(*log, offset_, budget_) : std::nullopt;
-    if (checked) budget_ -= std::max(checked->bytes, kLeastCheckBytes);
+    if (checked) budget_ -= std::max(checked->bytes, kMinCheckBytes);
     if (checked && checked->next_offset > offset_ && checked->next_offset < end_offset_) {
       offset_ = checked->next_offset;
       continue;

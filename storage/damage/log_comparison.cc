@@ -5,16 +5,16 @@
 namespace barnabas::storage {
 namespace {
 
-using PrintKind = RecordPrint::Kind;
+using PrintKind = RecordFingerprint::Kind;
 
 void widen(std::optional<OffsetRange>& range, const OffsetRange& added) {
   range = range ? OffsetRange{std::min(range->from, added.from), std::max(range->to, added.to)} : added;
 }
 
 // Removes the first record from `records` if it has this offset.
-const RecordPrint* take_print(std::span<const RecordPrint>& records, std::int64_t offset) {
+const RecordFingerprint* take_print(std::span<const RecordFingerprint>& records, std::int64_t offset) {
   if (records.empty() || records.front().offset != offset) return nullptr;
-  const RecordPrint* taken = &records.front();
+  const RecordFingerprint* taken = &records.front();
   records = records.subspan(1);
   return taken;
 }
@@ -42,10 +42,10 @@ void LogComparison::skip_to(std::int64_t offset, std::int64_t high_watermark) {
   next_stage(high_watermark);
 }
 
-void LogComparison::take(std::span<const RecordPrint> first, std::span<const RecordPrint> second,
+void LogComparison::take(std::span<const RecordFingerprint> first, std::span<const RecordFingerprint> second,
                          std::int64_t to, std::int64_t high_watermark) {
   if (!is_compacted_ && first.empty() && second.empty()) restart_at(to);
-  const auto front = [to](std::span<const RecordPrint> records) {
+  const auto front = [to](std::span<const RecordFingerprint> records) {
     return records.empty() ? to : records.front().offset;
   };
   for (std::int64_t offset = 0; (offset = std::min(front(first), front(second))) < to;) {
@@ -83,7 +83,7 @@ void LogComparison::next_stage(std::int64_t high_watermark) {
   }
 }
 
-void LogComparison::see(const Pair& pair, const RecordPrint& record) {
+void LogComparison::see(const Pair& pair, const RecordFingerprint& record) {
   const bool is_in_both = pair[0] != nullptr && pair[1] != nullptr;
   if (is_in_both && (pair[0]->content != pair[1]->content || pair[0]->kind != pair[1]->kind))
     widen(conflict_, {record.offset, record.offset + 1});
@@ -101,7 +101,7 @@ void LogComparison::see(const Pair& pair, const RecordPrint& record) {
 }
 
 // A compaction removes a marker only after all records of its transaction.
-void LogComparison::see_transaction(const Pair& pair, const RecordPrint& record) {
+void LogComparison::see_transaction(const Pair& pair, const RecordFingerprint& record) {
   for (std::size_t i = 0; i < sides_.size(); ++i) {
     Side& side = sides_[i];
     if (record.kind != PrintKind::kMarker) {
@@ -121,7 +121,7 @@ void LogComparison::see_transaction(const Pair& pair, const RecordPrint& record)
   }
 }
 
-void LogComparison::collect(const Pair& pair, const RecordPrint& record) {
+void LogComparison::collect(const Pair& pair, const RecordFingerprint& record) {
   if (stage_ != Stage::kCollect || (pair[0] != nullptr && pair[1] != nullptr)) {
     suspects_.erase(record.key);
     return;
@@ -133,7 +133,7 @@ void LogComparison::collect(const Pair& pair, const RecordPrint& record) {
   std::erase_if(suspects_, [this](const auto& entry) { return (entry.first & ignored_bits_) != 0; });
 }
 
-void LogComparison::confirm(const Pair& pair, const RecordPrint& record) {
+void LogComparison::confirm(const Pair& pair, const RecordFingerprint& record) {
   const auto found = suspects_.find(record.key);
   if (found == suspects_.end() || record.offset > found->second.offset) return;
   Suspect& suspect = found->second;
@@ -145,7 +145,7 @@ void LogComparison::confirm(const Pair& pair, const RecordPrint& record) {
   }
 }
 
-void LogComparison::note_missing(std::size_t lacking, const RecordPrint& record, bool is_proven) {
+void LogComparison::note_missing(std::size_t lacking, const RecordFingerprint& record, bool is_proven) {
   Side& side = sides_[lacking];
   if (side.holes.empty() || (is_compacted_ && side.holes.back().range.to <= side.next))
     side.holes.push_back({{side.next, 0}});

@@ -50,8 +50,8 @@ class LogComparison {
   // Takes the records of both replicas from position() to below `to`, and ignores later ones. Equal ranges of
   // a log that is not compacted may be passed without records. `high_watermark` is the higher one of the two
   // replicas after the reads.
-  void take(std::span<const RecordPrint> first, std::span<const RecordPrint> second, std::int64_t to,
-            std::int64_t high_watermark);
+  void take(std::span<const RecordFingerprint> first, std::span<const RecordFingerprint> second,
+            std::int64_t to, std::int64_t high_watermark);
   // For a replica that begins at `offset` by now.
   void skip_to(std::int64_t offset, std::int64_t high_watermark);
   // When it is done.
@@ -64,7 +64,7 @@ class LogComparison {
     kConfirm,  // everything again: is the record still there, and is an older one in the other replica?
     kDone,
   };
-  using Pair = std::array<const RecordPrint*, 2>;  // at one offset; one may be null
+  using Pair = std::array<const RecordFingerprint*, 2>;  // at one offset; one may be null
   struct Suspect {
     std::int64_t offset = 0;
     std::size_t lacking = 0;
@@ -87,11 +87,11 @@ class LogComparison {
     bool lacks_marker = false;
   };
 
-  void see(const Pair& pair, const RecordPrint& record);
-  void see_transaction(const Pair& pair, const RecordPrint& record);
-  void collect(const Pair& pair, const RecordPrint& record);
-  void confirm(const Pair& pair, const RecordPrint& record);
-  void note_missing(std::size_t lacking, const RecordPrint& record, bool is_proven);
+  void see(const Pair& pair, const RecordFingerprint& record);
+  void see_transaction(const Pair& pair, const RecordFingerprint& record);
+  void collect(const Pair& pair, const RecordFingerprint& record);
+  void confirm(const Pair& pair, const RecordFingerprint& record);
+  void note_missing(std::size_t lacking, const RecordFingerprint& record, bool is_proven);
   void restart_at(std::int64_t offset);
   void next_stage(std::int64_t high_watermark);
 

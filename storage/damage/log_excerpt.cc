@@ -18,9 +18,9 @@ std::pair<std::int64_t, std::int64_t> place_of_abort(const AbortedEntry& entry) 
   return {entry.producer_id, entry.last_offset};
 }
 
-RecordPrint print_of(const records::BatchView& batch, const records::RecordView& record,
-                     std::uint64_t secret) {
-  using enum RecordPrint::Kind;
+RecordFingerprint print_of(const records::BatchView& batch, const records::RecordView& record,
+                           std::uint64_t secret) {
+  using enum RecordFingerprint::Kind;
   const ByteView key = record.key.value_or(ByteView());
   return {.key = hash_key({secret, ~secret}, key).low,
           .content = crc32c(record.value.value_or(ByteView()), crc32c(key)),
@@ -76,8 +76,8 @@ std::uint64_t LogExcerpt::digest() const {
   return digest;
 }
 
-StorageResult<RecordPrints> LogExcerpt::prints(std::uint64_t secret) const {
-  RecordPrints prints{to_};
+StorageResult<RecordFingerprints> LogExcerpt::prints(std::uint64_t secret) const {
+  RecordFingerprints prints{to_};
   for (const records::BatchView& batch : batches()) {
     const auto corrupt = [&batch] {
       return fail(StorageErrorCode::kCorruptRecord,
@@ -94,11 +94,11 @@ StorageResult<RecordPrints> LogExcerpt::prints(std::uint64_t secret) const {
     while (const records::RecordView* record = walk.next()) {
       const std::int64_t offset = batch.base_offset() + offsets.next(record->offset_delta);
       if (offset < from_) continue;
-      if (offset >= to_ || prints.records.size() == kPrintsMax) {
+      if (offset >= to_ || prints.records.size() == kMaxPrints) {
         prints.to = std::min(offset, to_);
         return prints;
       }
-      RecordPrint& print = prints.records.emplace_back(print_of(batch, *record, secret));
+      RecordFingerprint& print = prints.records.emplace_back(print_of(batch, *record, secret));
       print.offset = offset;
       print.is_aborted = is_aborted;
     }

@@ -9,7 +9,7 @@
 namespace barnabas::storage {
 
 // What stays the same when a compaction rewrites the record's batch.
-struct RecordPrint {
+struct RecordFingerprint {
   enum class Kind : std::uint8_t { kValue, kTombstone, kWithoutKey, kMarker };  // sent to other brokers
 
   std::int64_t offset = 0;
@@ -21,9 +21,9 @@ struct RecordPrint {
 };
 
 // All records from some offset to below `to`.
-struct RecordPrints {
+struct RecordFingerprints {
   std::int64_t to = 0;
-  std::vector<RecordPrint> records = {};
+  std::vector<RecordFingerprint> records = {};
 };
 
 // A copy in memory. One thread at a time.
@@ -38,9 +38,9 @@ class LogExcerpt {
   std::int64_t bytes_read() const { return std::ssize(batches_); }
   // Of the offsets and CRCs of the batches. Equal in replicas that have the same batches.
   std::uint64_t digest() const;
-  // Ends early after kPrintsMax records. Both replicas hash the keys with the same `secret`.
-  StorageResult<RecordPrints> prints(std::uint64_t secret) const;
-  static constexpr std::size_t kPrintsMax = 16'384;
+  // Ends early after kMaxPrints records. Both replicas hash the keys with the same `secret`.
+  StorageResult<RecordFingerprints> prints(std::uint64_t secret) const;
+  static constexpr std::size_t kMaxPrints = 16'384;
 
  private:
   std::vector<records::BatchView> batches() const;

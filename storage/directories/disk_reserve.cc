@@ -14,7 +14,7 @@ const Logger reserve_logger("storage.DiskReserve");
 constexpr std::int64_t kReserveBlockBytes = 4096;
 // For an election, the registration of the broker, and a few changes of the metadata.
 constexpr std::int64_t kStartBytes = 32 << 10;
-constexpr std::int64_t kSpareBytesMax = 256 << 10;
+constexpr std::int64_t kMaxSpareBytes = 256 << 10;
 
 }  // namespace
 
@@ -25,15 +25,15 @@ std::int64_t DiskReserve::size() const {
   return files_.info(path_).value_or(FileInfo()).size;
 }
 
-std::int64_t DiskReserve::kept_from(Urgency urgency) const {
-  switch (urgency) {
-    case Urgency::kRecords:
+std::int64_t DiskReserve::kept_from(ReservePriority priority) const {
+  switch (priority) {
+    case ReservePriority::kRecords:
       return INT64_MAX;
-    case Urgency::kCoordinator:
+    case ReservePriority::kCoordinator:
       return wanted_bytes_ / 2;
-    case Urgency::kUpkeep:
+    case ReservePriority::kUpkeep:
       return kStartBytes;
-    case Urgency::kMetadata:
+    case ReservePriority::kMetadata:
       break;
   }
   return 0;
@@ -42,10 +42,10 @@ std::int64_t DiskReserve::kept_from(Urgency urgency) const {
 // A reserve that does not fit would refuse records although the disk has room for them.
 std::int64_t DiskReserve::affordable(std::int64_t wanted_bytes) const {
   const std::int64_t present = size();
-  if (wanted_bytes <= std::max(present, kLeastBytes)) return wanted_bytes;
+  if (wanted_bytes <= std::max(present, kMinBytes)) return wanted_bytes;
   const auto space = files_.disk_space(directory_);
   if (!space) return wanted_bytes;
-  return std::clamp(std::max(present, (present + space->usable_bytes) / 2), kLeastBytes, wanted_bytes);
+  return std::clamp(std::max(present, (present + space->usable_bytes) / 2), kMinBytes, wanted_bytes);
 }
 
 void DiskReserve::prepare_start(std::int64_t wanted_bytes) {
@@ -60,29 +60,29 @@ void DiskReserve::prepare_start(std::int64_t wanted_bytes) {
   reserve_logger.warn("Log directory ", directory_, " is full and has no reserve; deleting leftover files ",
                       "and parts of indexes to start");
   state_ = State::kShort;
-  remove_spare_files(files_, directory_, kSpareBytesMax);
+  remove_spare_files(files_, directory_, kMaxSpareBytes);
   if (!file) file = files_.open(path_, OpenMode::kCreate);
   if (!file) return;
   // Otherwise the optional files of a recovery would take this space from the metadata log.
   std::int64_t bytes = 0;
-  while (bytes < kSpareBytesMax && (*file)->allocate(bytes + kReserveBlockBytes)) bytes += kReserveBlockBytes;
+  while (bytes < kMaxSpareBytes && (*file)->allocate(bytes + kReserveBlockBytes)) bytes += kReserveBlockBytes;
   (void)(*file)->truncate(bytes);  // a larger size only makes the first draws free nothing
 }
 
-bool DiskReserve::admits(Urgency urgency) {
-  if (state_ == State::kWhole || urgency >= Urgency::kUpkeep) return true;
+bool DiskReserve::admits(ReservePriority priority) {
+  if (state_ == State::kWhole || priority >= ReservePriority::kUpkeep) return true;
   const MutexLock lock(mutex_);
   if (state_ != State::kWhole) refill_locked();
   // Even a write that finds free blocks is refused, because a more urgent one has drawn them.
-  return state_ == State::kWhole || size() > kept_from(urgency);
+  return state_ == State::kWhole || size() > kept_from(priority);
 }
 
-bool DiskReserve::draw(Urgency urgency, std::int64_t bytes) {
+bool DiskReserve::draw(ReservePriority priority, std::int64_t bytes) {
   const MutexLock lock(mutex_);
   state_ = State::kShort;
   const std::int64_t before = size();
   const std::int64_t whole_blocks = (before - bytes) / kReserveBlockBytes * kReserveBlockBytes;
-  const std::int64_t after = std::max(whole_blocks, kept_from(urgency));
+  const std::int64_t after = std::max(whole_blocks, kept_from(priority));
   if (after >= before) return false;
   const auto file = files_.open(path_, OpenMode::kReadWrite);
   return file && (*file)->truncate(after);
@@ -97,7 +97,7 @@ void DiskReserve::refill(std::int64_t wanted_bytes) {
 void DiskReserve::refill_locked() {
   const std::int64_t before = size();
   // With the margin, producers do not continue for only one batch.
-  const std::int64_t tried = wanted_bytes_ + (is_short() ? std::min(wanted_bytes_, kLeastBytes) : 0);
+  const std::int64_t tried = wanted_bytes_ + (is_short() ? std::min(wanted_bytes_, kMinBytes) : 0);
   // Only an attempt respects quotas, and the blocks that are kept for root, which count as not usable.
   if (const auto space = is_short() ? files_.disk_space(directory_) : DiskSpace();
       space && space->usable_bytes > 0 && space->usable_bytes < tried - before)

@@ -12,7 +12,7 @@
 namespace barnabas::storage {
 
 // How much of the reserve a write may use. Each level leaves some for the levels below it in this list.
-enum class Urgency : std::uint8_t {
+enum class ReservePriority : std::uint8_t {
   kRecords,      // nothing, and it is refused until the reserve is whole again
   kCoordinator,  // the first half
   kUpkeep,       // all but what a start needs
@@ -24,7 +24,7 @@ enum class Urgency : std::uint8_t {
 class DiskReserve {
  public:
   static constexpr std::string_view kName = "barnabas.reserve";
-  static constexpr std::int64_t kLeastBytes = 1 << 20;
+  static constexpr std::int64_t kMinBytes = 1 << 20;
 
   // `files` must outlive it.
   DiskReserve(FileSystem& files, std::string directory);
@@ -37,9 +37,9 @@ class DiskReserve {
   // reserve, makes one from files that are not needed. Otherwise the first records or refill() make the file.
   void prepare_start(std::int64_t wanted_bytes);
   // Whether a write may be tried now. Costs one atomic load while the reserve is whole.
-  bool admits(Urgency urgency);
-  // For a write that has found no space: frees up to `bytes`. False if nothing is left for this urgency.
-  bool draw(Urgency urgency, std::int64_t bytes);
+  bool admits(ReservePriority priority);
+  // For a write that has found no space: frees up to `bytes`. False if nothing is left for this priority.
+  bool draw(ReservePriority priority, std::int64_t bytes);
   // Gives the file this size, or half of the free space if that is less. After a shortage, that also needs
   // some free space beyond the file.
   void refill(std::int64_t wanted_bytes);
@@ -49,7 +49,7 @@ class DiskReserve {
 
   std::int64_t size() const;
   std::int64_t affordable(std::int64_t wanted_bytes) const;
-  std::int64_t kept_from(Urgency urgency) const REQUIRES(mutex_);
+  std::int64_t kept_from(ReservePriority priority) const REQUIRES(mutex_);
   void refill_locked() REQUIRES(mutex_);
 
   FileSystem& files_;

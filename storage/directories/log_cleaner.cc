@@ -261,13 +261,13 @@ bool LogCleaner::failed(const Job& job, const StorageError& error) {
 }
 
 bool LogCleaner::pace(std::int64_t bytes) {
-  constexpr double kLongestNs = 3600e9;
+  constexpr double kMaxNs = 3600e9;
   ReleasableLock lock(mutex_);
   if (stopping_) return false;
   const double rate = config_.io_max_bytes_per_second;
   if (rate <= 0 || rate >= 1e18) return true;
   const std::int64_t now = clock_.monotonic_ns();
-  const double price = std::min(static_cast<double>(bytes) / rate * 1e9, kLongestNs);
+  const double price = std::min(static_cast<double>(bytes) / rate * 1e9, kMaxNs);
   io_free_ns_ = std::max(io_free_ns_, now) + static_cast<std::int64_t>(price);
   const std::chrono::nanoseconds pause(io_free_ns_ - now);
   // A new rate cancels the waiting time that is due under the old one.

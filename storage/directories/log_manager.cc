@@ -17,7 +17,7 @@ namespace barnabas::storage {
 namespace {
 
 const Logger manager_logger("storage.LogManager");
-constexpr std::size_t kNameBytesMax = 255;
+constexpr std::size_t kMaxNameBytes = 255;
 
 std::vector<std::string> with_metadata_directory(const LogManagerConfig& config) {
   std::vector<std::string> paths = config.directories;
@@ -406,7 +406,7 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
 // Returns "<partition>.<32 hex digits>-delete", shortened to the maximum length of a file name.
 std::string LogManager::free_name(const std::string& partition, std::string_view suffix) {
   const std::string tail = concat('.', to_hex(Uuid::random(random_).bytes), suffix);
-  return partition.substr(0, kNameBytesMax - tail.size()) + tail;
+  return partition.substr(0, kMaxNameBytes - tail.size()) + tail;
 }
 
 StorageResult<void> LogManager::remove(const TopicPartition& partition) {
@@ -439,11 +439,11 @@ StorageResult<void> LogManager::remove_unloaded(const TopicPartition& partition)
 // --- moves ---
 
 void LogManager::prefer_directory(const TopicPartition& partition, const std::string& path) {
-  constexpr std::size_t kMostPreferences = 100'000;  // their partitions may never come
+  constexpr std::size_t kMaxPreferences = 100'000;  // their partitions may never come
   const MutexLock creation(creation_);
   // No topic has a longer name.
   if (find(partition) || partition.topic.size() > 249) return;
-  if (preferred_.size() >= kMostPreferences && !preferred_.contains(partition))
+  if (preferred_.size() >= kMaxPreferences && !preferred_.contains(partition))
     preferred_.erase(preferred_.begin());
   preferred_[partition] = log_dirs_.find(path);
 }

@@ -18,13 +18,13 @@ constexpr std::int64_t kFirstDrawBytes = 4096;
 constexpr std::int64_t kReservePerLogBytes = 16 << 10;
 // Rebuilt indexes have 20 bytes for each 4 KiB, and copies to the object store add records.
 constexpr std::int64_t kLogBytesPerReservedByte = 200;
-constexpr std::int64_t kReserveBytesMax = 256 << 20;
+constexpr std::int64_t kMaxReserveBytes = 256 << 20;
 constexpr std::int64_t kReserveStepBytes = 256 << 10;
 constexpr std::int64_t kDiskBytesPerReservedByte = 16;
 
 std::int64_t fitting_reserve(FileSystem& files, const std::string& directory, std::int64_t needed) {
   needed =
-      std::min(DiskReserve::kLeastBytes + needed / kReserveStepBytes * kReserveStepBytes, kReserveBytesMax);
+      std::min(DiskReserve::kMinBytes + needed / kReserveStepBytes * kReserveStepBytes, kMaxReserveBytes);
   const auto space = files.disk_space(directory);
   return space && space->total_bytes > 0 ? std::min(needed, space->total_bytes / kDiskBytesPerReservedByte)
                                          : needed;
@@ -49,37 +49,38 @@ CoordinatorAppends::~CoordinatorAppends() {
 
 // The steps grow, because a file system may need much more than the bytes of a write.
 template <class Write>
-auto ReservedFileSystem::with_reserve(DiskReserve* reserve, Urgency urgency, const Write& write) const {
+auto ReservedFileSystem::with_reserve(DiskReserve* reserve, ReservePriority priority,
+                                      const Write& write) const {
   auto done = write();
   for (std::int64_t bytes = kFirstDrawBytes;
-       !done && reserve != nullptr && done.error().is_no_space() && draw(*reserve, urgency, bytes);
-       bytes = std::min(2 * bytes, kReserveBytesMax))
+       !done && reserve != nullptr && done.error().is_no_space() && draw(*reserve, priority, bytes);
+       bytes = std::min(2 * bytes, kMaxReserveBytes))
     done = write();
   return done;
 }
 
-bool ReservedFileSystem::draw(DiskReserve& own, Urgency urgency, std::int64_t bytes) const {
-  if (own.draw(urgency, bytes)) return true;
-  if (urgency != Urgency::kMetadata) return false;
+bool ReservedFileSystem::draw(DiskReserve& own, ReservePriority priority, std::int64_t bytes) const {
+  if (own.draw(priority, bytes)) return true;
+  if (priority != ReservePriority::kMetadata) return false;
   // Directories with the same total size are probably on one disk. If not, the next refill() undoes this.
   const auto total_of = [this](const DiskReserve& one) {
     return files_.disk_space(one.directory()).value_or(DiskSpace()).total_bytes;
   };
   return std::ranges::any_of(reserves_, [&](const auto& other) {
-    return total_of(*other) == total_of(own) && other->draw(urgency, bytes);
+    return total_of(*other) == total_of(own) && other->draw(priority, bytes);
   });
 }
 
 IoResult<void> ReservedFileSystem::write(File& file, Claim claim, std::int64_t position,
                                          std::span<const ByteView> pieces) {
-  if (is_starting_ && claim.urgency == Urgency::kRecords) claim.urgency = Urgency::kUpkeep;
-  if (appends_for_coordinator) claim.urgency = std::max(claim.urgency, Urgency::kCoordinator);
+  if (is_starting_ && claim.priority == ReservePriority::kRecords) claim.priority = ReservePriority::kUpkeep;
+  if (appends_for_coordinator) claim.priority = std::max(claim.priority, ReservePriority::kCoordinator);
   // A producer can fill a small disk before the first refill(), and other directories may share that disk.
-  if (claim.urgency == Urgency::kRecords && !has_had_records_ && !has_had_records_.exchange(true))
-    for (const auto& reserve : reserves_) reserve->admits(Urgency::kRecords);
-  if (!claim.reserve->admits(claim.urgency))
+  if (claim.priority == ReservePriority::kRecords && !has_had_records_ && !has_had_records_.exchange(true))
+    for (const auto& reserve : reserves_) reserve->admits(ReservePriority::kRecords);
+  if (!claim.reserve->admits(claim.priority))
     return std::unexpected(IoError{ENOSPC, "writing in " + claim.reserve->directory()});
-  return with_reserve(claim.reserve, claim.urgency, [&] { return file.write_at(position, pieces); });
+  return with_reserve(claim.reserve, claim.priority, [&] { return file.write_at(position, pieces); });
 }
 
 class ReservedFileSystem::ReservedFile final : public File {
@@ -144,27 +145,29 @@ void ReservedFileSystem::make_room(const std::string& directory) const {
   DiskReserve* reserve = reserve_of(directory);
   if (reserve == nullptr) return;
   if (const auto space = files_.disk_space(directory); space && space->usable_bytes < kFirstDrawBytes)
-    reserve->draw(Urgency::kUpkeep, 2 * kFirstDrawBytes);
+    reserve->draw(ReservePriority::kUpkeep, 2 * kFirstDrawBytes);
 }
 
 // `folder` is empty for a file of the log directory itself.
-std::optional<Urgency> ReservedFileSystem::urgency_of(std::string_view folder, std::string_view name) const {
+std::optional<ReservePriority> ReservedFileSystem::priority_of(std::string_view folder,
+                                                               std::string_view name) const {
   // The journal's records are in their logs, too. The other file is the probe of has_space().
   if (folder.empty())
-    return name.starts_with("barnabas.journal.") || name == "barnabas.space" ? Urgency::kRecords
-                                                                             : Urgency::kUpkeep;
+    return name.starts_with("barnabas.journal.") || name == "barnabas.space" ? ReservePriority::kRecords
+                                                                             : ReservePriority::kUpkeep;
   // Compactions and snapshots of the metadata can wait, and could take the whole reserve.
   if (name.contains(".cleaned") || name.contains(".checkpoint") || name.contains(".damaged"))
     return std::nullopt;
   const std::string_view topic = folder.substr(0, folder.rfind('-'));
   if (topic == kMetadataTopic)
-    return name.ends_with(".snapshot") || name.ends_with("index") ? Urgency::kUpkeep : Urgency::kMetadata;
+    return name.ends_with(".snapshot") || name.ends_with("index") ? ReservePriority::kUpkeep
+                                                                  : ReservePriority::kMetadata;
   // It replaces a file of the same size. Without it, a log cannot be synced and the journal stays.
-  if (name.starts_with(kEpochsName)) return Urgency::kMetadata;
-  if (std::ranges::count(config_.own_topics, topic) > 0) return Urgency::kUpkeep;
-  if (name.ends_with(".log")) return Urgency::kRecords;
+  if (name.starts_with(kEpochsName)) return ReservePriority::kMetadata;
+  if (std::ranges::count(config_.own_topics, topic) > 0) return ReservePriority::kUpkeep;
+  if (name.ends_with(".log")) return ReservePriority::kRecords;
   // Producers can create any number of topics.
-  return name == kPartitionMetadataName ? Urgency::kCoordinator : Urgency::kUpkeep;
+  return name == kPartitionMetadataName ? ReservePriority::kCoordinator : ReservePriority::kUpkeep;
 }
 
 // The metadata directory may be inside a log directory, so the innermost one counts.
@@ -178,19 +181,20 @@ ReservedFileSystem::Claim ReservedFileSystem::claim_of(std::string_view path) co
     folder = std::string_view(parent).substr(parent.rfind('/') + 1);
   }
   const std::string_view name = path.substr(path.rfind('/') + 1);
-  const auto urgency = reserve ? urgency_of(folder, name) : std::nullopt;
+  const auto priority = reserve ? priority_of(folder, name) : std::nullopt;
   // These files of many new partitions would leave no space for a start.
   const bool is_log_state =
       name.starts_with(kEpochsName) || name.starts_with(kInventoryName) || name.ends_with(".snapshot");
-  if (urgency && is_log_state && is_new_and_empty(files_, parent)) return {reserve, Urgency::kCoordinator};
-  return urgency ? Claim{reserve, *urgency} : Claim();
+  if (priority && is_log_state && is_new_and_empty(files_, parent))
+    return {reserve, ReservePriority::kCoordinator};
+  return priority ? Claim{reserve, *priority} : Claim();
 }
 
 // A new name may need a block of its directory. A roll creates the file for records, so that counts as
 // upkeep.
 IoResult<std::shared_ptr<File>> ReservedFileSystem::open(const std::string& path, OpenMode mode) {
   const Claim claim = mode == OpenMode::kRead ? Claim() : claim_of(path);
-  auto file = with_reserve(claim.reserve, std::max(claim.urgency, Urgency::kUpkeep),
+  auto file = with_reserve(claim.reserve, std::max(claim.priority, ReservePriority::kUpkeep),
                            [&] { return files_.open(path, mode); });
   if (!file || claim.reserve == nullptr) return file;
   return std::make_shared<ReservedFile>(std::move(*file), claim, *this);
@@ -198,12 +202,12 @@ IoResult<std::shared_ptr<File>> ReservedFileSystem::open(const std::string& path
 
 IoResult<void> ReservedFileSystem::make_directory(const std::string& path) {
   const Claim claim = claim_of(join_path(path, kPartitionMetadataName));
-  return with_reserve(claim.reserve, claim.urgency, [&] { return files_.make_directory(path); });
+  return with_reserve(claim.reserve, claim.priority, [&] { return files_.make_directory(path); });
 }
 
 IoResult<void> ReservedFileSystem::rename(const std::string& from, const std::string& to) {
   const Claim claim = claim_of(to);
-  return with_reserve(claim.reserve, std::max(claim.urgency, Urgency::kUpkeep),
+  return with_reserve(claim.reserve, std::max(claim.priority, ReservePriority::kUpkeep),
                       [&] { return files_.rename(from, to); });
 }
 

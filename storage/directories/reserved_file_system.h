@@ -18,7 +18,7 @@ struct ReserveConfig {
   std::vector<std::string> own_topics = {};  // whose records the node needs in order to free space
 };
 
-// While an object exists, the appends of its thread have Urgency::kCoordinator.
+// While an object exists, the appends of its thread have ReservePriority::kCoordinator.
 class CoordinatorAppends {
  public:
   CoordinatorAppends();
@@ -32,14 +32,14 @@ class CoordinatorAppends {
 
 // Passes all calls to another file system. A write below one of the directories that finds no space draws on
 // that directory's DiskReserve, and is repeated. A write that the reserve does not admit fails with ENOSPC.
-// The path of a file gives the urgency. Thread-safe; must outlive its files.
+// The path of a file gives the priority. Thread-safe; must outlive its files.
 class ReservedFileSystem final : public FileSystem {
  public:
   ReservedFileSystem(FileSystem& files, const std::vector<std::string>& directories, ReserveConfig config);
 
   // See DiskReserve::prepare_start.
   void prepare_start(const std::string& directory);
-  // Until this call, records have Urgency::kUpkeep, because a recovery writes them.
+  // Until this call, records have ReservePriority::kUpkeep, because a recovery writes them.
   void end_start() { is_starting_ = false; }
   // Makes the reserve fit so many logs, of which the directory has `log_bytes`. False while it is short.
   bool refill(const std::string& directory, std::size_t logs, std::int64_t log_bytes);
@@ -68,16 +68,16 @@ class ReservedFileSystem final : public FileSystem {
   class ReservedFile;
   struct Claim {
     DiskReserve* reserve = nullptr;  // null: the path neither uses a reserve nor waits for one
-    Urgency urgency = Urgency::kUpkeep;
+    ReservePriority priority = ReservePriority::kUpkeep;
   };
 
   template <class Write>
-  auto with_reserve(DiskReserve* reserve, Urgency urgency, const Write& write) const;
-  bool draw(DiskReserve& own, Urgency urgency, std::int64_t bytes) const;
+  auto with_reserve(DiskReserve* reserve, ReservePriority priority, const Write& write) const;
+  bool draw(DiskReserve& own, ReservePriority priority, std::int64_t bytes) const;
   IoResult<void> write(File& file, Claim claim, std::int64_t position, std::span<const ByteView> pieces);
   DiskReserve* reserve_of(const std::string& directory) const;
   Claim claim_of(std::string_view path) const;
-  std::optional<Urgency> urgency_of(std::string_view folder, std::string_view name) const;
+  std::optional<ReservePriority> priority_of(std::string_view folder, std::string_view name) const;
 
   FileSystem& files_;
   const ReserveConfig config_;

@@ -8,7 +8,7 @@
 namespace barnabas::storage {
 namespace {
 const Logger deletions_logger("storage.PendingDeletions");
-constexpr std::int64_t kLongestDeletionPauseMs = 600'000;
+constexpr std::int64_t kMaxDeletionPauseMs = 600'000;
 }  // namespace
 
 void PendingDeletions::add(std::string path, std::int64_t due_ms, bool is_directory) {
@@ -48,7 +48,7 @@ std::size_t PendingDeletions::run(FileSystem& files, std::int64_t now_ms) {
     if (done || done.error().is_not_found()) continue;
     // NFS keeps a removed file under another name until it is closed.
     const bool may_pass = done.error().may_be_in_use() || done.error().code == ENOTEMPTY;
-    if (may_pass && item.pause_ms < kLongestDeletionPauseMs) {
+    if (may_pass && item.pause_ms < kMaxDeletionPauseMs) {
       const MutexLock lock(mutex_);
       items_.push_back({item.path, now_ms + item.pause_ms, item.is_directory, 2 * item.pause_ms});
     } else {

@@ -384,11 +384,11 @@ class PosixFileSystem final : public FileSystem {
   // this repeats `act` for two seconds. `dropped` is the name whose file goes away. Returns errno, or 0.
   template <class Act>
   int outlast_users(const std::string& path, const std::string& dropped, Act act) {
-    constexpr std::chrono::milliseconds kLongestPause(1024);
+    constexpr std::chrono::milliseconds kMaxPause(1024);
     for (std::chrono::milliseconds pause(1); act() != 0; pause *= 2) {
       const IoError error{errno, {}};
       // Directories, and the names that NFS gives to removed files, can stay in use for long.
-      if (!error.may_be_in_use() || pause > kLongestPause || !is_shared(path) ||
+      if (!error.may_be_in_use() || pause > kMaxPause || !is_shared(path) ||
           path.substr(path.rfind('/') + 1).starts_with(".nfs") ||
           info(path).value_or(FileInfo()).is_directory)
         return error.code;

@@ -15,10 +15,10 @@ const Logger journal_logger("storage.Journal");
 constexpr std::string_view kJournalPrefix = "barnabas.journal.";
 constexpr std::int64_t kCheckpointBytes = 64 << 20;
 // Beyond these limits, logs sync their own files. They bound the time of a replay, and the memory.
-constexpr std::int64_t kNewBytesMax = 2 * kCheckpointBytes;
-constexpr std::size_t kPendingBytesMax = 4 << 20;
+constexpr std::int64_t kMaxNewBytes = 2 * kCheckpointBytes;
+constexpr std::size_t kMaxPendingBytes = 4 << 20;
 // To free 64 MiB at once can occupy a disk for 100 ms, while all syncs wait.
-constexpr std::int64_t kFreedBytesMax = 1 << 20;
+constexpr std::int64_t kMaxFreedBytes = 1 << 20;
 // Without a limit, the journals of a few busy directories would keep all threads of the pool.
 constexpr int kSyncsInARow = 4;
 
@@ -133,7 +133,7 @@ StorageResult<void> Journal::replay(const TopicPartition& partition,
 
 bool Journal::add(const JournalEntry& entry, FunctionRef<void(Buffer&)> append_batches) {
   const MutexLock lock(mutex_);
-  if (is_blocked_ || new_bytes_ >= kNewBytesMax || pending_.size() >= kPendingBytesMax) return false;
+  if (is_blocked_ || new_bytes_ >= kMaxNewBytes || pending_.size() >= kMaxPendingBytes) return false;
   new_bytes_ -= std::ssize(pending_);
   append_entry(pending_, entry, append_batches);
   new_bytes_ += std::ssize(pending_);
@@ -309,7 +309,7 @@ Journal::Deletion Journal::delete_file(std::uint64_t number) const {
   if (auto done = files_.sync_directory(directory_); !done) return {done, true};
   // The file has no name any more. Closing it frees whatever is left.
   std::int64_t size = file ? file->size().value_or(0) : 0;
-  while (size > kFreedBytesMax && file->truncate(size - kFreedBytesMax)) size -= kFreedBytesMax;
+  while (size > kMaxFreedBytes && file->truncate(size - kMaxFreedBytes)) size -= kMaxFreedBytes;
   return {};
 }
 

@@ -11,7 +11,7 @@ namespace {
 // Positions in an entry.
 constexpr std::size_t kEntryCrc = 4, kEntryTopicId = 8, kEntryPartition = 24, kEntryFrom = 28,
                       kEntryTopicLength = 36, kEntryTopic = 37;
-constexpr std::size_t kEntryBytesMax = 1 << 20;  // far more than a log adds
+constexpr std::size_t kMaxEntryBytes = 1 << 20;  // far more than a log adds
 
 }  // namespace
 
@@ -41,7 +41,7 @@ IoResult<std::optional<JournalEntry>> read_entry(File& file, std::int64_t positi
   auto got = file.read_at(position, bytes);
   if (!got) return std::unexpected(got.error());
   const std::size_t size = *got == bytes.size() ? load_be<std::uint32_t>(bytes.data()) : 0;
-  bytes.resize(size < kEntryTopic || size > kEntryBytesMax ? 0 : size);
+  bytes.resize(size < kEntryTopic || size > kMaxEntryBytes ? 0 : size);
   if (bytes.empty()) return std::nullopt;
   got = file.read_at(position, bytes);
   if (!got) return std::unexpected(got.error());

@@ -381,7 +381,7 @@ StorageResult<void> Log::write_batches(std::span<const BatchView> batches,
 void Log::keep_recent(std::span<const BatchView> batches, std::optional<std::int32_t> leader_epoch,
                       const AppendInfo& info, std::int64_t position) {
   // This much at once is read from the file, and would only displace the batches of other logs.
-  if (bytes_of(batches) > std::int64_t{RecentBatches::kBatchBytesMax}) {
+  if (bytes_of(batches) > std::int64_t{RecentBatches::kMaxBatchBytes}) {
     segment_list_.set_newest({});
     return;
   }

@@ -64,7 +64,7 @@ void LogJournal::use(Journal* journal, bool adds_entries) {
 void LogJournal::add(std::int64_t from, std::int64_t bytes, FunctionRef<void(Buffer&)> append_batches) {
   Period& now = period_;
   now.uncommitted_bytes += bytes;
-  const bool is_added = is_active() && !now.is_bulk && now.uncommitted_bytes <= kJournaledBytesMax &&
+  const bool is_added = is_active() && !now.is_bulk && now.uncommitted_bytes <= kMaxJournaledBytes &&
                         journal_->add({log_.partition().topic, log_.partition().partition,
                                        log_.folder().topic_id_locked(), from},
                                       append_batches);
@@ -97,7 +97,7 @@ void LogJournal::suspend() {
 LogJournal::Commit LogJournal::begin_commit() {
   const MutexLock state(log_.locks().state());
   Period& now = period_;
-  now.is_bulk = std::exchange(now.uncommitted_bytes, 0) > kJournaledBytesMax;
+  now.is_bulk = std::exchange(now.uncommitted_bytes, 0) > kMaxJournaledBytes;
   // The file of epochs needs space. If it waited, a full disk would prevent the checkpoint that frees some.
   if (!is_active() || log_.recovery_point() < now.omitted_end || log_.leader_epochs().is_dirty()) return {};
   return {journal_, now.added_end, suspensions_};

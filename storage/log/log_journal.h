@@ -51,7 +51,7 @@ class LogJournal {
 
  private:
   // With more between two commits, a sync of the log's own file costs less than writing the records twice.
-  static constexpr std::int64_t kJournaledBytesMax = 64 << 10;
+  static constexpr std::int64_t kMaxJournaledBytes = 64 << 10;
   // The time since the log was opened or suspended.
   struct Period {
     // Before the log's first sync, a crash could leave other records than those that the entries continue.
@@ -59,7 +59,7 @@ class LogJournal {
     std::int64_t added_end = 0;    // of the last append that the journal has taken
     std::int64_t omitted_end = 0;  // of the last one that it lacks
     std::int64_t uncommitted_bytes = 0;
-    bool is_bulk = false;  // the last commit had more than kJournaledBytesMax
+    bool is_bulk = false;  // the last commit had more than kMaxJournaledBytes
   };
   bool is_active() const REQUIRES(log_state) { return adds_entries_ && period_.has_synced; }
 

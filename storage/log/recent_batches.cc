@@ -12,7 +12,7 @@ RecentBatches::RecentBatches(std::size_t bytes) : ring_bytes_(static_cast<std::i
 RecentBatches::Link RecentBatches::add(Link previous, const Place& place, ByteView head, ByteView rest) {
   const Entry entry{place, previous.at, head.size() + rest.size()};
   const auto needed = static_cast<std::int64_t>(sizeof entry + entry.size);
-  if (entry.size > kBatchBytesMax || needed > ring_bytes_) return {};
+  if (entry.size > kMaxBatchBytes || needed > ring_bytes_) return {};
   const std::size_t index = previous.at >= 0 ? previous.ring : next_ring_++ % kRings;
   Ring& ring = rings_[index];
   const MutexLock lock(ring.mutex);
@@ -32,7 +32,7 @@ std::optional<RecentBatches::Found> RecentBatches::read(Link newest, std::int64_
   if (newest.at < 0) return std::nullopt;
   const Ring& ring = rings_[newest.ring];
   const MutexLock lock(ring.mutex);
-  std::array<const std::uint8_t*, kBatchesBackMax> starts;  // the newest first
+  std::array<const std::uint8_t*, kMaxBatchesBack> starts;  // the newest first
   const auto entry_of = [&](std::size_t index) {
     Entry entry;
     std::memcpy(&entry, starts[index], sizeof entry);
@@ -61,7 +61,7 @@ std::optional<RecentBatches::Found> RecentBatches::read(Link newest, std::int64_
     size += entry.size;
     found.next_position = entry.place.position + static_cast<std::int64_t>(entry.size);
   }
-  if (size == 0 || size > kReadBytesMax) return std::nullopt;
+  if (size == 0 || size > kMaxReadBytes) return std::nullopt;
   found.bytes.reserve(size);
   while (count-- > left) {
     const std::uint8_t* batch = starts[count] + sizeof(Entry);

@@ -19,10 +19,10 @@ namespace barnabas::storage {
 class RecentBatches {
  public:
   // Above these sizes sendfile is cheaper than the copies.
-  static constexpr std::size_t kBatchBytesMax = 8 * 1024;
-  static constexpr std::size_t kReadBytesMax = 64 * 1024;
+  static constexpr std::size_t kMaxBatchBytes = 8 * 1024;
+  static constexpr std::size_t kMaxReadBytes = 64 * 1024;
   // How many batches a reader may be behind the end of its log.
-  static constexpr std::size_t kBatchesBackMax = 32;
+  static constexpr std::size_t kMaxBatchesBack = 32;
   // Each log uses one of them. With so many, threads rarely wait for each other.
   static constexpr std::size_t kRings = 16;
 
@@ -49,7 +49,7 @@ class RecentBatches {
   // its link; a link to no batch if it is too large.
   Link add(Link previous, const Place& place, ByteView head, ByteView rest);
   // Returns the whole batches from the one that contains `offset` on that end at or below the offset `bound`,
-  // up to `max_bytes`. nullopt if there is none, if one of them is not here, or if they exceed kReadBytesMax.
+  // up to `max_bytes`. nullopt if there is none, if one of them is not here, or if they exceed kMaxReadBytes.
   std::optional<Found> read(Link newest, std::int64_t offset, std::int64_t bound,
                             std::int64_t max_bytes) const;
 

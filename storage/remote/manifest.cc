@@ -88,7 +88,7 @@ void read_segment_members(Members& read, const json::Value& described, Manifest&
   segment.id = read.id(id, "id");
   manifest.partition.topic_id = read.id(owner, "topicId");
   manifest.partition.name.topic = read.text(name, "topic");
-  read.number(name, "partition", manifest.partition.name.partition, 0, kMostStoredPartitions - 1);
+  read.number(name, "partition", manifest.partition.name.partition, 0, kMaxStoredPartitions - 1);
   read.number(described, "startOffset", segment.start);
   read.number(described, "endOffset", segment.end, 0, INT64_MAX - 1);
   ++segment.end;
@@ -150,7 +150,7 @@ Result<Manifest, std::string> Manifest::parse(std::string_view text) {
   for (std::size_t i = 0; i < parts.size() - (manifest.segment.may_have_aborts ? 0 : 1); ++i) {
     const json::Value& part = read.object(indexes, kPartNames[i]);
     read.number(part, "position", parts[i].position, 0, INT32_MAX);
-    read.number(part, "size", parts[i].bytes, 0, kPartBytesMax);
+    read.number(part, "size", parts[i].bytes, 0, kMaxPartBytes);
     const std::int64_t gap = manifest.has_crcs() ? kCrcBytes : 0;
     if (parts[i].position != (i == 0 ? 0 : parts[i - 1].position + parts[i - 1].bytes + gap))
       read.refuse("position");
@@ -172,7 +172,7 @@ Result<LogState, std::string> LogState::parse(std::string_view text) {
   Members read;
   LogState state;
   read.seal(all, text);
-  read.number(all, "partitions", state.partitions, 1, kMostStoredPartitions);
+  read.number(all, "partitions", state.partitions, 1, kMaxStoredPartitions);
   read.number(all, "replicas", state.replicas, 1);
   read.number(all, "logStartOffset", state.start);
   read.number(all, "highWatermark", state.end);
@@ -202,7 +202,7 @@ Result<TopicOwner, std::string> TopicOwner::parse(std::string_view text) {
 
 std::string Heartbeat::to_text() const {
   return sealed(R"("cluster":")", cluster, R"(","broker":)", broker, R"(,"writtenMs":)", written_ms,
-                R"(,"intervalMs":)", interval_ms, R"(,"topics":")", id_list(topics, kMostTopics),
+                R"(,"intervalMs":)", interval_ms, R"(,"topics":")", id_list(topics, kMaxTopics),
                 R"(","place":")", place, R"(","boot":")", boot, R"(","takeover":")", takeover,
                 R"(","members":")", id_list(members), '"');
 }
@@ -214,7 +214,7 @@ Result<Heartbeat, std::string> Heartbeat::parse(std::string_view text) {
   Heartbeat heartbeat{read.id(all, "cluster")};
   read.number(all, "broker", heartbeat.broker);
   read.number(all, "writtenMs", heartbeat.written_ms);
-  read.number(all, "intervalMs", heartbeat.interval_ms, 1, kLongestIntervalMs);
+  read.number(all, "intervalMs", heartbeat.interval_ms, 1, kMaxIntervalMs);
   heartbeat.topics = read.ids(all, "topics");
   if (json::member(all, "place") != nullptr) {
     heartbeat.place = read.id(all, "place");

@@ -13,7 +13,7 @@
 
 namespace barnabas::storage {
 
-inline constexpr std::int32_t kMostStoredPartitions = 1'000'000;  // of a topic
+inline constexpr std::int32_t kMaxStoredPartitions = 1'000'000;  // of a topic
 
 // The parts of the object with a segment's indexes, in their order.
 enum class IndexKind : std::uint8_t { kOffsets, kTimes, kProducers, kEpochs, kTransactions };
@@ -26,7 +26,7 @@ struct Manifest {
   };
   // Barnabas puts a CRC-32C after each part. The plugin leaves no room there, and does not read it.
   static constexpr std::int64_t kCrcBytes = 4;
-  static constexpr std::int64_t kPartBytesMax = 256 << 20;
+  static constexpr std::int64_t kMaxPartBytes = 256 << 20;
 
   RemotePartition partition;
   RemoteSegment segment;
@@ -64,8 +64,8 @@ struct TopicOwner {
 };
 
 struct Heartbeat {
-  static constexpr std::int64_t kLongestIntervalMs = 15'000;
-  static constexpr std::size_t kMostTopics = 10'000;  // a full list stands for all topics
+  static constexpr std::int64_t kMaxIntervalMs = 15'000;
+  static constexpr std::size_t kMaxTopics = 10'000;  // a full list stands for all topics
 
   Uuid cluster;
   std::int32_t broker = 0;
@@ -79,7 +79,7 @@ struct Heartbeat {
   std::set<Uuid> members = {};  // the incarnation ids of the cluster's brokers
 
   bool may_have(const Uuid& topic_id) const {
-    return topics.size() >= kMostTopics || topics.contains(topic_id);
+    return topics.size() >= kMaxTopics || topics.contains(topic_id);
   }
   std::string to_text() const;
   static Result<Heartbeat, std::string> parse(std::string_view text);

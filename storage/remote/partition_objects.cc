@@ -48,7 +48,7 @@ StoreResult<void> PartitionObjects::upload(const RemoteSegment& segment, const E
                                       as_bytes(epochs), files.transaction_index};
   Buffer indexes;
   for (std::size_t i = 0; i < parts.size(); ++i) {
-    if (std::ssize(parts[i]) > Manifest::kPartBytesMax)
+    if (std::ssize(parts[i]) > Manifest::kMaxPartBytes)
       return unavailable(concat("An index of ", key(segment), " exceeds 256 MiB"));
     described.parts[i] = {std::ssize(indexes), std::ssize(parts[i])};
     indexes.insert(indexes.end(), parts[i].begin(), parts[i].end());

@@ -7,7 +7,7 @@ namespace barnabas::storage {
 namespace {
 
 constexpr int kStretchesAhead = 2;
-constexpr std::size_t kMostEntries = 20'000;
+constexpr std::size_t kMaxEntries = 20'000;
 constexpr std::int64_t kRetryMs = 500;
 // A stretch makes room after one of these times without use: the long one if its reader is expected back.
 constexpr std::int64_t kBrieflyProtectedMs = 50, kProtectedMs = 2'000;
@@ -96,7 +96,7 @@ StoreResult<void> ReadCache::read(const RemotePartition& partition, const Remote
 }
 
 void ReadCache::enqueue(const Key& key, Entry entry) {
-  if (entries_.size() < kMostEntries) queue_.push_back(entries_.emplace(key, std::move(entry)).first);
+  if (entries_.size() < kMaxEntries) queue_.push_back(entries_.emplace(key, std::move(entry)).first);
 }
 
 void ReadCache::read_ahead(Entries::iterator from) {

@@ -8,8 +8,8 @@
 namespace barnabas::storage {
 namespace {
 
-constexpr std::size_t kMostAbandoned = 16;
-constexpr std::size_t kMostGarbage = 100;
+constexpr std::size_t kMaxAbandoned = 16;
+constexpr std::size_t kMaxGarbage = 100;
 
 // Two logs that have an offset in the same epoch are equal up to it (KIP-101). A log that has lost its
 // epochs knows only those of its local records.
@@ -55,7 +55,7 @@ void RemoteLog::apply(const RemoteSegment& event) {
     unlink(segment);
     deleted_end_ = std::max(deleted_end_, segment.end);
   } else if (segment.state == kCopying && event.state != kCopied) {
-    if (abandoned_.size() == kMostAbandoned) abandoned_.erase(abandoned_.begin());
+    if (abandoned_.size() == kMaxAbandoned) abandoned_.erase(abandoned_.begin());
     abandoned_.push_back(segment);
   }
   (segment.state == kCopied ? copied_ : unfinished_).erase(&segment);
@@ -108,11 +108,11 @@ std::vector<RemoteSegment> RemoteLog::garbage(std::int64_t start, std::int64_t c
   const MutexLock lock(mutex_);
   std::vector<RemoteSegment> found;
   for (const RemoteSegment* segment : unfinished_)
-    if (found.size() < kMostGarbage &&
+    if (found.size() < kMaxGarbage &&
         (segment->state == SegmentState::kDeleting || segment->end <= std::max(start, copied_end)))
       found.push_back(*segment);
   for (const RemoteSegment* segment : copied_) {
-    if (found.size() == kMostGarbage || segment->end > start) break;
+    if (found.size() == kMaxGarbage || segment->end > start) break;
     found.push_back(*segment);
   }
   return found;

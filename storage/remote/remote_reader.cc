@@ -14,7 +14,7 @@ using records::SplitOutcome;
 
 constexpr std::int64_t kSearchedAtOnce = 1 << 20;
 // A damaged length must not take all memory. This is more than socket.request.max.bytes usually allows.
-constexpr std::int32_t kLargestRemoteBatch = 256 << 20;
+constexpr std::int32_t kMaxRemoteBatch = 256 << 20;
 
 // No CRC covers offset and epoch. After a gap, the next header confirms the offset.
 bool is_sound(const BatchView& batch, ByteView rest, const RemoteSegment& segment, std::int64_t least) {
@@ -134,7 +134,7 @@ StoreResult<Stretch> RemoteReader::read_on(const RemoteSegment& segment, std::in
       place = stretch.end;
       continue;
     }
-    const auto first = records::peek_batch(window ? window->view : ByteView(), kLargestRemoteBatch);
+    const auto first = records::peek_batch(window ? window->view : ByteView(), kMaxRemoteBatch);
     const auto size = static_cast<std::int64_t>(first.size);
     if (first.outcome == SplitOutcome::kBatch && size > bytes && size <= left) {
       bytes = size + static_cast<std::int64_t>(sizeof(std::int64_t));

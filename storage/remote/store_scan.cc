@@ -46,7 +46,7 @@ std::optional<RemotePartition> partition_of_object(const std::string& key) {
   const std::vector<std::string> parts = split(key, '/');
   const auto id = parts.size() == 3 ? id_at_end(parts[0]) : std::nullopt;
   const std::int32_t number = id ? parse_number<std::int32_t>(parts[1]).value_or(-1) : -1;
-  if (number < 0 || number >= kMostStoredPartitions) return std::nullopt;
+  if (number < 0 || number >= kMaxStoredPartitions) return std::nullopt;
   return RemotePartition{*id, {parts[0].substr(0, parts[0].size() - kIdLetters - 1), number}};
 }
 

@@ -119,7 +119,7 @@ TEST_F(Reserve, KeepsItsSizeFromTheStartUntilTheLogsAreCounted) {
   EXPECT_GT(reserved(), kDiskBytes / 16);
 }
 
-TEST_F(Reserve, EachUrgencyLeavesSomeForTheNext) {
+TEST_F(Reserve, EachPriorityLeavesSomeForTheNext) {
   start();
   const auto own = open("own");
   fill(*log);

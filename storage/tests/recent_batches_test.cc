@@ -54,7 +54,7 @@ TEST(RecentBatches, SmallNewBatchesComeFromMemoryAndOthersFromTheFile) {
   EXPECT_FALSE(is_from_memory(read(0))) << "overwritten";
   EXPECT_TRUE(is_from_memory(read(3)));
 
-  ASSERT_TRUE(append(log, make_batch({.value_bytes = RecentBatches::kBatchBytesMax})));
+  ASSERT_TRUE(append(log, make_batch({.value_bytes = RecentBatches::kMaxBatchBytes})));
   ASSERT_TRUE(append(log, make_batch({})));
   EXPECT_FALSE(is_from_memory(read(5))) << "too large";
   EXPECT_TRUE(is_from_memory(read(6)));

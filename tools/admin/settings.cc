@@ -122,7 +122,7 @@ AdminSettings connection_settings(const SettingsReader& properties,
       time_property(properties, "socket.connection.setup.timeout.ms", cluster.connect_timeout);
   cluster.metadata_max_age = time_property(properties, "metadata.max.age.ms", cluster.metadata_max_age);
   cluster.idle_timeout = time_property(properties, "connections.max.idle.ms", cluster.idle_timeout, -1);
-  if (cluster.idle_timeout.count() < 0) cluster.idle_timeout = kLongestTime;
+  if (cluster.idle_timeout.count() < 0) cluster.idle_timeout = kMaxTime;
   if (const std::string* id = properties.find("client.id")) settings.client_id = *id;
   if (!bootstrap_servers) {
     const std::string* configured = properties.find("bootstrap.servers");

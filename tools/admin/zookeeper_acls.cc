@@ -4,7 +4,7 @@
 
 #include "client/zookeeper/acl_nodes.h"
 #include "tools/admin/acls.h"
-#include "tools/admin/zookeeper_session.h"
+#include "tools/admin/zookeeper_connection.h"
 #include "tools/framework/print.h"
 
 namespace barnabas::tools {
@@ -18,7 +18,7 @@ bool selects(const AclEntry& wanted, const AclRule& rule) {
 
 class ZooKeeperAcls final : public AclStore {
  public:
-  explicit ZooKeeperAcls(std::unique_ptr<ZooKeeperSession> session) : session_(std::move(session)) {}
+  explicit ZooKeeperAcls(std::unique_ptr<ZooKeeperConnection> session) : session_(std::move(session)) {}
   ~ZooKeeperAcls() override {
     if (has_changed_) wait_for_zookeeper_readers();
   }
@@ -70,7 +70,7 @@ class ZooKeeperAcls final : public AclStore {
     has_changed_ = true;
   }
 
-  const std::unique_ptr<ZooKeeperSession> session_;
+  const std::unique_ptr<ZooKeeperConnection> session_;
   std::optional<std::vector<AclRule>> known_;  // before the first change
   bool has_changed_ = false;
 };
@@ -78,7 +78,7 @@ class ZooKeeperAcls final : public AclStore {
 }  // namespace
 
 std::unique_ptr<AclStore> acls_in_zookeeper(const std::string& servers, const Properties& settings) {
-  auto session = ZooKeeperSession::open(servers, settings);
+  auto session = ZooKeeperConnection::open(servers, settings);
   if (!session)
     throw zookeeper_failure({client::zookeeper::Error::Kind::kNotConnected,
                              concat("ZooKeeper at ", servers, " does not answer")});

@@ -8,7 +8,7 @@
 #include "common/encoding/json.h"
 #include "common/host_port.h"
 #include "tools/admin/settings.h"
-#include "tools/admin/zookeeper_session.h"
+#include "tools/admin/zookeeper_connection.h"
 
 namespace barnabas::tools {
 namespace {
@@ -53,7 +53,7 @@ std::string registered_broker(const client::zookeeper::Nodes& nodes) {
 
 std::string find_brokers(const std::string& servers) {
   using std::chrono::steady_clock;
-  const auto session = ZooKeeperSession::begin(servers, {});
+  const auto session = ZooKeeperConnection::begin(servers, {});
   const auto began = steady_clock::now();
   while (steady_clock::now() - began < std::chrono::minutes(1)) {
     if (std::string found = registered_broker(session->nodes()); !found.empty()) return found;

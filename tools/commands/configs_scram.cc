@@ -10,15 +10,15 @@ namespace barnabas::tools {
 namespace {
 
 constexpr std::string_view kMechanisms[] = {"SCRAM-SHA-256", "SCRAM-SHA-512"};
-constexpr int kFewestIterations = 4096;
-constexpr int kMostIterations = 16384;
+constexpr int kMinIterations = 4096;
+constexpr int kMaxIterations = 16384;
 
 security::ScramHash hash_of(std::string_view mechanism) {
   return mechanism == kMechanisms[0] ? security::ScramHash::kSha256 : security::ScramHash::kSha512;
 }
 
 struct Credential {
-  int iterations = kFewestIterations;
+  int iterations = kMinIterations;
   std::string_view password;
 };
 
@@ -43,11 +43,11 @@ Credential parse_credential(std::string_view mechanism, std::string_view text) {
   }
   if (!rest.starts_with(kPassword)) refuse_property();
   credential.password = rest.substr(kPassword.size());
-  if (credential.iterations < kFewestIterations) {
-    refuse(concat("Iterations ", credential.iterations, " is less than the minimum ", kFewestIterations,
+  if (credential.iterations < kMinIterations) {
+    refuse(concat("Iterations ", credential.iterations, " is less than the minimum ", kMinIterations,
                   " required for ", mechanism));
   }
-  if (credential.iterations > kMostIterations) {
+  if (credential.iterations > kMaxIterations) {
     throw Failure(protocol::ErrorCode::kUnacceptableCredential, "Too many iterations");
   }
   return credential;

@@ -3,7 +3,7 @@
 
 #include "common/encoding/json.h"
 #include "network/http/urls.h"
-#include "tools/admin/zookeeper_session.h"
+#include "tools/admin/zookeeper_connection.h"
 #include "tools/commands/configs.h"
 
 namespace barnabas::tools {
@@ -27,7 +27,7 @@ std::string with_credentials(const std::string& data, const ConfigChanges& chang
 
 bool alter_scram_in_zookeeper(const std::string& servers, const Properties& settings, const std::string& user,
                               const ConfigChanges& changes) {
-  const auto session = ZooKeeperSession::open(servers, settings);
+  const auto session = ZooKeeperConnection::open(servers, settings);
   if (!session) return false;
   const std::string path = concat("/config/users/", http::percent_encode(user));
   const auto node = session->nodes().get(path);

@@ -9,7 +9,7 @@ namespace barnabas::tools {
 namespace {
 
 constexpr std::size_t kCrcPosition = 12;
-constexpr std::size_t kMostExpandedBytes = std::size_t{1} << 30;
+constexpr std::size_t kMaxExpandedBytes = std::size_t{1} << 30;
 
 records::Message parse_whole_message(ByteView bytes) {
   if (const auto message = records::parse_message(bytes)) return *message;
@@ -45,7 +45,7 @@ void print_message(ByteView bytes, const records::Message& message, const LogOpt
 void print_inner_messages(const records::Message& wrapper, const LogOptions& options,
                           FunctionRef<void(std::int64_t)> see) {
   std::vector<Buffer> messages;
-  records::InnerMessages inner(wrapper, kMostExpandedBytes);
+  records::InnerMessages inner(wrapper, kMaxExpandedBytes);
   for (;;) {
     const auto bytes = inner.next();
     if (!bytes) {

@@ -17,7 +17,7 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kRoundTripTimeMax{60};
+constexpr std::chrono::seconds kMaxRoundTripTime{60};
 constexpr std::int64_t kReportInterval = 1000;  // records
 // The options that the positional arguments of older versions stand for, in their order.
 constexpr std::string_view kPositional[] = {"--bootstrap-server", "--topic",       "--num-records",
@@ -110,7 +110,7 @@ void create_for_latency(AdminClient& admin, const std::string& name) {
 
 // The ends of all partitions. Waits for the leaders of a new topic.
 Positions topic_ends(AdminClient& admin, const std::string& name) {
-  const auto deadline = steady_clock::now() + kRoundTripTimeMax;
+  const auto deadline = steady_clock::now() + kMaxRoundTripTime;
   for (;;) {
     std::optional<Failure> failure(protocol::ErrorCode::kUnknownTopicOrPartition);
     Positions ends;
@@ -181,7 +181,7 @@ class LatencyTest {
     producer_.flush();
     if (lost_) throw Failure(*lost_);
     auto elapsed = steady_clock::duration::zero();
-    const std::size_t count = consumer_.poll(began + kRoundTripTimeMax, [&](const ReceivedRecord& received) {
+    const std::size_t count = consumer_.poll(began + kMaxRoundTripTime, [&](const ReceivedRecord& received) {
       if (elapsed == steady_clock::duration::zero()) {
         elapsed = steady_clock::now() - began;
         check_received(record, *received.record);

@@ -20,7 +20,7 @@ using std::chrono::steady_clock;
 
 constexpr double kBytesPerMegabyte = 1024.0 * 1024.0;
 constexpr std::chrono::seconds kReportPeriod{5};
-constexpr std::int64_t kMostSamples = 500'000;
+constexpr std::int64_t kMaxSamples = 500'000;
 
 const CommandSyntax& perf_producer_syntax() {
   static const CommandSyntax kSyntax{
@@ -137,7 +137,7 @@ class Statistics {
   // `kind` is a word for the records, with a space after it.
   Statistics(std::int64_t records, std::chrono::milliseconds interval, std::string_view kind,
              steady_clock::time_point began)
-      : sampling_((records + kMostSamples - 1) / kMostSamples), interval_(interval), kind_(kind) {
+      : sampling_((records + kMaxSamples - 1) / kMaxSamples), interval_(interval), kind_(kind) {
     all_.began = window_.began = began;
   }
 

@@ -19,7 +19,7 @@ namespace {
 const Logger verifiable_consumer_logger("org.apache.kafka.tools.VerifiableConsumer");
 
 constexpr std::chrono::milliseconds kVerifiedPollTime{100};
-constexpr std::int64_t kMostRecords = 500;  // max.poll.records
+constexpr std::int64_t kMaxRecords = 500;  // max.poll.records
 
 const CommandSyntax& verifiable_consumer_syntax() {
   static const CommandSyntax kSyntax{
@@ -83,7 +83,7 @@ class ReadRecords {
                          text_or_null(received.record->value), ",\"topic\":", json_text(received.topic),
                          ",\"partition\":", received.partition, ",\"offset\":", received.offset));
     }
-    if (count_ == kMostRecords) finish();
+    if (count_ == kMaxRecords) finish();
   }
 
   void finish() {

@@ -15,15 +15,15 @@ namespace {
 
 constexpr std::string_view kKafkaException = "org.apache.kafka.common.KafkaException";
 constexpr std::size_t kReadBytes = std::size_t{64} << 10;
-constexpr std::size_t kMostLineBytes = std::size_t{256} << 20;
+constexpr std::size_t kMaxLineBytes = std::size_t{256} << 20;
 
 }  // namespace
 
 bool LineSource::fill() {
   buffer_.erase(0, start_);
   start_ = 0;
-  if (buffer_.size() > kMostLineBytes)
-    throw Failure(std::string(kKafkaException), concat("A line is longer than ", kMostLineBytes, " bytes"));
+  if (buffer_.size() > kMaxLineBytes)
+    throw Failure(std::string(kKafkaException), concat("A line is longer than ", kMaxLineBytes, " bytes"));
   const std::size_t old_size = buffer_.size();
   buffer_.resize(old_size + kReadBytes);
   ssize_t count;

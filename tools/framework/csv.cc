@@ -8,10 +8,10 @@ namespace barnabas::tools {
 namespace {
 
 // Kafka's writer (Jackson) does not look into longer texts, but quotes them.
-constexpr std::size_t kMostUnquoted = 24;
+constexpr std::size_t kMaxUnquoted = 24;
 
 bool needs_quotes(std::string_view value) {
-  return value.size() > kMostUnquoted ||
+  return value.size() > kMaxUnquoted ||
          std::ranges::any_of(value, [](char letter) { return static_cast<unsigned char>(letter) <= ','; });
 }
 

@@ -44,7 +44,7 @@ bool is_number(std::string_view text) {
   return parse_number<std::int64_t>(text).has_value();
 }
 
-Misuse unknown_option(const std::string& word, const std::vector<Option>& options) {
+SyntaxError unknown_option(const std::string& word, const std::vector<Option>& options) {
   std::vector<std::string> names;
   for (const Option& option : options) names.push_back(concat("--", option.name));
   const std::vector<std::string_view> known(names.begin(), names.end());
@@ -79,7 +79,7 @@ Options::Options(Syntax syntax, Arguments arguments) : syntax_(std::move(syntax)
   }
 }
 
-Result<Options, Misuse> Options::strict(std::vector<Option> options, Arguments arguments) {
+Result<Options, SyntaxError> Options::strict(std::vector<Option> options, Arguments arguments) {
   Options read({{}, std::move(options)});
   if (auto parsed = read.parse(arguments, true); !parsed) return unexpected(std::move(parsed.error()));
   return read;
@@ -91,7 +91,7 @@ const Option* Options::find(std::string_view name) const {
   return nullptr;
 }
 
-Result<void, Misuse> Options::parse(Arguments arguments, bool is_strict) {
+Result<void, SyntaxError> Options::parse(Arguments arguments, bool is_strict) {
   for (std::size_t next = 0; next < arguments.size();) {
     const std::string& word = arguments[next++];
     if (word == "--" && !is_strict) break;
@@ -112,7 +112,8 @@ Result<void, Misuse> Options::parse(Arguments arguments, bool is_strict) {
       throw option_failure("UnrecognizedOptionException",
                            concat(is_long ? name : word.substr(1, 1), " is not a recognized option"));
     if (take(*option, attached, arguments, next)) continue;
-    if (is_strict) return unexpected(Misuse{word, true, concat(word, " needs ", option->value, " after it")});
+    if (is_strict)
+      return unexpected(SyntaxError{word, true, concat(word, " needs ", option->value, " after it")});
     throw option_failure("OptionMissingRequiredArgumentException",
                          concat("Option ", name, " requires an argument"));
   }

@@ -46,7 +46,7 @@ struct Syntax {
 Failure option_failure(std::string_view type, std::string message);
 
 // A word that the strict syntax does not allow.
-struct Misuse {
+struct SyntaxError {
   std::string word;
   bool lacks_value = false;  // otherwise the word is not an option
   std::string message;       // for the user
@@ -59,7 +59,7 @@ class Options {
   Options(Syntax syntax, Arguments arguments);
   // Accepts only "--name value", "--name=value", and one dash before a letter. Prints nothing, and has no
   // --help or --version.
-  static Result<Options, Misuse> strict(std::vector<Option> options, Arguments arguments);
+  static Result<Options, SyntaxError> strict(std::vector<Option> options, Arguments arguments);
 
   bool has(std::string_view name) const;
   bool knows(std::string_view name) const { return find(name) != nullptr; }
@@ -95,7 +95,7 @@ class Options {
   explicit Options(Syntax syntax) : syntax_(std::move(syntax)) {}
   const Option* find(std::string_view name) const;
   // Throws Failure in place of the error, unless `is_strict`.
-  Result<void, Misuse> parse(Arguments arguments, bool is_strict);
+  Result<void, SyntaxError> parse(Arguments arguments, bool is_strict);
   // False if the value is missing.
   bool take(const Option& option, std::optional<std::string> attached, Arguments arguments,
             std::size_t& next);

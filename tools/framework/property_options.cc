@@ -51,7 +51,7 @@ std::int64_t number_property(PropertySource properties, std::string_view name, s
 std::chrono::milliseconds time_property(PropertySource properties, std::string_view name,
                                         std::chrono::milliseconds otherwise, std::int64_t least) {
   return std::min(std::chrono::milliseconds(number_property(properties, name, otherwise.count(), least)),
-                  kLongestTime);
+                  kMaxTime);
 }
 
 std::int32_t int_property(PropertySource properties, std::string_view name, std::int32_t otherwise,

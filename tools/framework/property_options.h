@@ -36,8 +36,8 @@ std::string text_property(PropertySource properties, std::string_view name, std:
 // Throws Failure for a value that is not a number from `least` on.
 std::int64_t number_property(PropertySource properties, std::string_view name, std::int64_t otherwise,
                              std::int64_t least = 0);
-// The same in milliseconds, up to kLongestTime: a longer time could overflow a deadline.
-inline constexpr std::chrono::milliseconds kLongestTime{INT32_MAX};
+// The same in milliseconds, up to kMaxTime: a longer time could overflow a deadline.
+inline constexpr std::chrono::milliseconds kMaxTime{INT32_MAX};
 std::chrono::milliseconds time_property(PropertySource properties, std::string_view name,
                                         std::chrono::milliseconds otherwise, std::int64_t least = 0);
 // The same up to INT32_MAX.

@@ -23,8 +23,8 @@ T content_or_throw(Result<T, std::string> content, const std::string& path) {
 }  // namespace
 
 std::string read_text_file(const std::string& path) {
-  constexpr std::size_t kMostDataBytes = 256 << 20;
-  return content_or_throw(read_file_bytes(path, FileKind::kAny, kMostDataBytes), path);
+  constexpr std::size_t kMaxDataBytes = 256 << 20;
+  return content_or_throw(read_file_bytes(path, FileKind::kAny, kMaxDataBytes), path);
 }
 
 Properties read_command_config(const std::optional<std::string>& file) {

@@ -14,8 +14,8 @@ namespace barnabas::apps::consoles {
 namespace {
 
 // Limits for aliases of aliases, and for placeholders that refer to each other.
-constexpr int kMostDepth = 16;
-constexpr std::size_t kMostNodes = 20'000, kMostValueBytes = 1 << 20;
+constexpr int kMaxDepth = 16;
+constexpr std::size_t kMaxInputNodes = 20'000, kMaxValueBytes = 1 << 20;
 
 bool is_plain(char letter) {
   return std::isalnum(static_cast<unsigned char>(letter)) != 0;
@@ -52,7 +52,7 @@ std::optional<bool> parse_switch(std::string_view text) {
 
 void flatten(const YAML::Node& node, const std::string& name, int depth, std::size_t& nodes,
              Properties& out) {
-  if (depth > kMostDepth || ++nodes > kMostNodes) throw YAML::Exception(node.Mark(), "it is too large");
+  if (depth > kMaxDepth || ++nodes > kMaxInputNodes) throw YAML::Exception(node.Mark(), "it is too large");
   if (node.IsScalar()) out.emplace_back(name, node.Scalar());
   if (node.IsSequence())
     for (std::size_t at = 0; at < node.size(); ++at)
@@ -168,7 +168,7 @@ std::string Inputs::value_of(Entry& entry, int depth) {
     std::erase(fallback.value, '`');  // Micronaut's quotes
     if (other == &entry) other = nullptr;
     if ((other == nullptr && !is_empty && colon == std::string::npos) || depth > 3 ||
-        text.size() > kMostValueBytes)
+        text.size() > kMaxValueBytes)
       throw Refusal(concat(entry.name, " has a placeholder without a value"));
     const std::string value = value_of(other != nullptr ? *other : fallback, depth + 1);
     text.replace(open, close + 1 - open, value);

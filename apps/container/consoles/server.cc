@@ -26,7 +26,7 @@
 #include "network/http/router.h"
 #include "network/http/server.h"
 #include "services/admin/api.h"
-#include "services/admin/cluster/survey/watch.h"
+#include "services/admin/cluster/sampling/watch.h"
 #include "services/console/routes.h"
 #include "tools/admin/settings.h"
 #include "tools/framework/failure.h"

@@ -14,7 +14,7 @@
 namespace barnabas::apps::redpanda {
 namespace {
 
-constexpr std::size_t kMostEntries = 100;
+constexpr std::size_t kMaxEntries = 100;
 
 struct Flag {
   std::string_view name;
@@ -107,7 +107,7 @@ bool set_in_list(Config& config, const std::string& key, const YAML::Node& value
     return false;
   const std::string rest = key.substr(end + 1);
   const auto index = parse_number<std::size_t>(rest.substr(0, rest.find_first_of("]."))).value_or(0);
-  if (index >= kMostEntries) throw std::runtime_error(concat("The index of ", key, " is too large"));
+  if (index >= kMaxEntries) throw std::runtime_error(concat("The index of ", key, " is too large"));
   Entries& entries = config.lists[list];
   entries.resize(std::max(entries.size(), index + 1));
   if (const auto name = rest.find_first_not_of("0123456789]."); name != std::string::npos)

@@ -43,12 +43,12 @@ TEST_F(ObservedPartition, IsNoLongerObservedAfterTheTime) {
 
 TEST_F(ObservedPartition, ADisplacedReaderShortensTheObservation) {
   const std::int64_t began_ms = look().since_ms;
-  for (std::size_t reader = 0; reader <= ObservedReaders::kReadersMax; ++reader) {
+  for (std::size_t reader = 0; reader <= ObservedReaders::kMaxReaders; ++reader) {
     world.clock.advance_ms(10);
     ++client.peer_port;
     fetch(0, 0);
   }
-  EXPECT_EQ(look().readers.size(), ObservedReaders::kReadersMax);
+  EXPECT_EQ(look().readers.size(), ObservedReaders::kMaxReaders);
   EXPECT_EQ(look().since_ms, began_ms + 10);
 }
 

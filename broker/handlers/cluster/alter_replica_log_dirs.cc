@@ -17,7 +17,7 @@ using protocol::ErrorCode;
 const Logger log_dirs_logger("kafka.server.ReplicaManager");
 
 // A file name has at most 255 bytes, and "-7.<32 digits>-future" belongs to it.
-constexpr std::size_t kNameBytesMax = 255;
+constexpr std::size_t kMaxNameBytes = 255;
 constexpr std::size_t kFutureBytes = 1 + 32 + 7;
 
 // DescribeLogDirs shows a relative entry of log.dirs with the working directory before it.
@@ -29,7 +29,7 @@ std::string as_configured(const storage::LogManager& logs, const std::string& pa
 }
 
 ErrorCode move(const ReplicaMoveService& service, const TopicPartition& partition, const std::string& path) {
-  if (partition.to_string().size() + kFutureBytes > kNameBytesMax) return ErrorCode::kInvalidTopicException;
+  if (partition.to_string().size() + kFutureBytes > kMaxNameBytes) return ErrorCode::kInvalidTopicException;
   const auto directory = service.logs.log_dirs().state_of(path);
   if (!directory) return ErrorCode::kLogDirNotFound;
   if (!directory->online) return ErrorCode::kKafkaStorageError;

@@ -40,7 +40,7 @@ class JoinSettings {
   explicit JoinSettings(const groups::JoinCommand& command)
       : instance_id_(command.instance_id.value_or("")), session_timeout_ms_(command.session_timeout_ms) {
     for (const auto& offered : command.protocols)
-      if (protocols_.size() < ClientEvents::kTextBytesMax)
+      if (protocols_.size() < ClientEvents::kMaxTextBytes)
         protocols_ += concat(protocols_.empty() ? "" : ", ", offered.name);
   }
 

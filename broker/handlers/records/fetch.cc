@@ -17,7 +17,7 @@ constexpr std::int16_t kFirstVersionWithRacks = 11;
 constexpr std::int16_t kFirstFetchWithLeaders = 16;
 constexpr std::int8_t kFetchCommitted = 1;
 // For Fetch 0 to 3. The conversion to old message formats runs on the connection's thread and in memory.
-constexpr std::int32_t kMostConvertedBytes = 4 << 20;
+constexpr std::int32_t kMaxConvertedBytes = 4 << 20;
 
 std::int32_t replica_id(const protocol::FetchRequest& request, std::int16_t version) {
   return version >= 15 ? request.replica_state.replica_id : request.replica_id;
@@ -81,7 +81,7 @@ void handle_fetch(const dispatch::RequestContext& context, FetchService& service
   wants.limits.batch_of_each = version < kFirstVersionWithTotalLimit;
   wants.limits.max_bytes = static_cast<std::int32_t>(
       std::min<std::int64_t>({request.max_bytes, service.max_bytes, reply.largest_response()}));
-  if (wants.limits.old_magic) wants.limits.max_bytes = std::min(wants.limits.max_bytes, kMostConvertedBytes);
+  if (wants.limits.old_magic) wants.limits.max_bytes = std::min(wants.limits.max_bytes, kMaxConvertedBytes);
   wants.min_bytes = std::min(request.min_bytes, wants.limits.max_bytes);
   wants.max_wait_ms = request.max_wait_ms;
   wants.limits.by_topic_id = version >= kFirstFetchWithTopicIds;

@@ -15,7 +15,7 @@ using protocol::ProduceResponse;
 
 // The maximum number of requests that are processed together. librdkafka sends many requests before it waits
 // for a response.
-constexpr std::size_t kMostTogether = 64;
+constexpr std::size_t kMaxTogether = 64;
 
 // Requests that are processed together. The parts refer to each other, so they move to the pool as one.
 struct ProduceRun {
@@ -105,8 +105,8 @@ void handle_produce(const dispatch::RequestContext& context, ProduceService& ser
       together.clear();
     }
     together.push_back(std::move(*call));
-    call = together.size() < kMostTogether ? dispatch::take_behind<ProduceRequest, ProduceResponse>(context)
-                                           : std::nullopt;
+    call = together.size() < kMaxTogether ? dispatch::take_behind<ProduceRequest, ProduceResponse>(context)
+                                          : std::nullopt;
   }
   if (!together.empty()) run_produces(service, from, std::move(together), nullptr, call.has_value());
   // A transactional request waits for the coordinator, so no later request may be taken before it.

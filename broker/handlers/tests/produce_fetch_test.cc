@@ -315,7 +315,7 @@ TEST_F(HurriedFetch, FollowersWaitBrieflyUntilTheHurryHasEnded) {
   hurry.begin();
   const auto early = follow();
   EXPECT_FALSE(early->answered()) << "it would ask again without a pause";
-  world.scheduler.advance_ms(FollowerHurry::kLongestWaitMs);
+  world.scheduler.advance_ms(FollowerHurry::kMaxWaitMs);
   EXPECT_TRUE(early->answered());
 
   world.scheduler.advance_ms(FollowerHurry::kLastsMs);

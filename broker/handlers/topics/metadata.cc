@@ -231,7 +231,7 @@ void expect_client(const dispatch::RequestContext& context, MetadataService& ser
 // call the new topics unknown.
 void note_unknown_topics(const dispatch::ClientConnection& client, const MetadataResponse& response,
                          bool has_created) {
-  constexpr int kNotedMax = 10;
+  constexpr int kMaxNoted = 10;
   int noted = 0;
   for (const auto& topic : response.topics) {
     if (topic.error_code == 0 || !topic.name || is_internal_topic(*topic.name)) continue;
@@ -242,7 +242,7 @@ void note_unknown_topics(const dispatch::ClientConnection& client, const Metadat
     client.note({.kind = ClientEvent::Kind::kUnknownTopic,
                  .subject = *topic.name,
                  .code = is_invalid ? topic.error_code : 0});
-    if (++noted == kNotedMax) return;
+    if (++noted == kMaxNoted) return;
   }
 }
 

@@ -283,12 +283,12 @@ TEST_F(DeadLetterQueues, PartitionWithoutMembersWaitsForItsLetters) {
 }
 
 TEST_F(DeadLetterQueues, AttemptsAreLimited) {
-  constexpr std::size_t kJobs = DeadLetterQueue::kMostAttemptsAtOnce + 5;
+  constexpr std::size_t kJobs = DeadLetterQueue::kMaxAttemptsAtOnce + 5;
   std::size_t done = 0;
   for (std::size_t job = 0; job < kJobs; ++job)
     queue.add({"group", source(), {{0, 0, 1, true}}, [] { return true; }, [&](auto) { ++done; }});
   world.scheduler.run_pending();
-  EXPECT_EQ(calls.size(), DeadLetterQueue::kMostAttemptsAtOnce);
+  EXPECT_EQ(calls.size(), DeadLetterQueue::kMaxAttemptsAtOnce);
   while (!calls.empty()) answer();
   EXPECT_EQ(done, kJobs);
 }

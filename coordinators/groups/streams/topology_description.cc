@@ -23,11 +23,11 @@ EncodedDescription DescriptionMemory::keep(ByteView description) {
 
 bool DescriptionSlot::asks(std::int32_t topology_epoch, std::int64_t now_ms) {
   constexpr std::int64_t kFirstPauseMs = 30'000;
-  constexpr std::int64_t kLongestPauseMs = 3'600'000;
+  constexpr std::int64_t kMaxPauseMs = 3'600'000;
   if (topology_epoch < 0 || topology_epoch == epoch_ || (pause_ms_ != 0 && now_ms < next_request_ms_)) {
     return false;
   }
-  pause_ms_ = std::clamp(2 * pause_ms_, kFirstPauseMs, kLongestPauseMs);
+  pause_ms_ = std::clamp(2 * pause_ms_, kFirstPauseMs, kMaxPauseMs);
   next_request_ms_ = now_ms + pause_ms_;
   return true;
 }

@@ -81,7 +81,7 @@ TEST(HttpClient, FollowsRedirectsAndKeepsCredentialsAtTheFirstServer) {
 }
 
 TEST(HttpClient, RefusesEndlessAndForeignRedirects) {
-  const ScriptedServer server(std::vector(kMostRedirects + 1, redirect(301, "/")));
+  const ScriptedServer server(std::vector(kMaxRedirects + 1, redirect(301, "/")));
   EXPECT_THAT(outcome_of({.url = server.url}), HasSubstr("redirects more than"));
   EXPECT_THAT(outcome_after(redirect(302, "file:///keys")), HasSubstr("does not begin with https://"));
 }

@@ -18,7 +18,7 @@ namespace barnabas::http {
 // After a reply that ends with ^, the connection stays open for the next request.
 class ScriptedServer {
  public:
-  static constexpr std::size_t kMostBodyBytes = 1 << 20;  // a longer body is not read
+  static constexpr std::size_t kMaxBodyBytes = 1 << 20;  // a longer body is not read
 
   explicit ScriptedServer(std::vector<std::string> replies)
       : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
@@ -53,7 +53,7 @@ class ScriptedServer {
     constexpr std::string_view kLength = "Content-Length: ";
     const auto at = request.find(kLength);
     std::string body(at == std::string::npos ? 0 : std::stoul(request.substr(at + kLength.size())), 0);
-    if (!body.empty() && body.size() <= kMostBodyBytes)
+    if (!body.empty() && body.size() <= kMaxBodyBytes)
       ::recv(client.get(), body.data(), body.size(), MSG_WAITALL);
     request += body;
     if (reply.ends_with('^')) reply.remove_suffix(1);

@@ -39,15 +39,15 @@ class Connection {
 
   int node() const { return socket_->remote().host; }
   bool is_reusable() const { return unanswered_ == 0 && socket_->events() == EPOLLOUT; }
-  bool has_news(Time patience) { return socket_->await(EPOLLIN, scheduler().now() + patience) != 0; }
+  bool has_news(Time timeout) { return socket_->await(EPOLLIN, scheduler().now() + timeout) != 0; }
 
   template <class Request>
   void send(const Request& request, std::int16_t version) {
     send_frame(Request::kApiKey, version, [&](protocol::Writer& writer) { request.encode(writer, version); });
   }
   template <class Response>
-  Response receive(std::int16_t version, Time patience = kAnswerTime) {
-    protocol::Reader reader(receive_frame(Response::kName, scheduler().now() + patience));
+  Response receive(std::int16_t version, Time timeout = kAnswerTime) {
+    protocol::Reader reader(receive_frame(Response::kName, scheduler().now() + timeout));
     Response response;
     if (!response.decode(reader, version))
       violate("requests_are_answered", concat(Response::kName, " is malformed"));
@@ -72,15 +72,15 @@ class Client {
 
   // Returns the response with its error codes.
   template <class Response, class Request>
-  Response exchange(int node, const Request& request, std::int16_t version, Time patience = kAnswerTime) {
+  Response exchange(int node, const Request& request, std::int16_t version, Time timeout = kAnswerTime) {
     Connection& line = connection(node);
     line.send(request, version);
-    return line.receive<Response>(version, patience);
+    return line.receive<Response>(version, timeout);
   }
   // Throws if the response has any error code.
   template <class Response, class Request>
-  Response ask(int node, const Request& request, std::int16_t version, Time patience = kAnswerTime) {
-    auto response = exchange<Response>(node, request, version, patience);
+  Response ask(int node, const Request& request, std::int16_t version, Time timeout = kAnswerTime) {
+    auto response = exchange<Response>(node, request, version, timeout);
     response.for_each_error([node](std::int16_t code) {
       if (code != 0) require_success(code, concat(Request::kName, " to node ", node));
     });

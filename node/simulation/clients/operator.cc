@@ -132,13 +132,13 @@ class Operator final : public Workload {
   }
 
   void add_partition() {
-    constexpr int kMostPartitions = 4;
+    constexpr int kMaxPartitions = 4;
     protocol::CreatePartitionsRequest request;
     auto& topic = request.topics.emplace_back();
     topic.name = dice_.pick({kPlain, kKeyed});
     for (const auto& [partition, state] : client_.describe(client_.any_broker()))
       if (partition.topic == topic.name) topic.count = partition.number + 2;
-    if (topic.count > kMostPartitions) return;
+    if (topic.count > kMaxPartitions) return;
     topic.assignments.emplace().emplace_back().broker_ids = any_replicas();
     change<protocol::CreatePartitionsResponse>("the last partition of " + topic.name, concat(topic.count - 1),
                                                request, 3);

@@ -17,8 +17,8 @@ namespace {
 // Each power of two has a region of its own, so an address tells the size of its block.
 constexpr std::uintptr_t kHeapStart = std::uintptr_t{1} << 44;
 constexpr std::size_t kRegionBytes = std::size_t{1} << 33;
-constexpr std::size_t kMostOverwrittenBytes = 1024;
-constexpr std::size_t kMostDenseBytes = 4096;  // Larger blocks often stay untouched.
+constexpr std::size_t kMaxOverwrittenBytes = 1024;
+constexpr std::size_t kMaxDenseBytes = 4096;  // Larger blocks often stay untouched.
 
 struct Region {
   char* start = nullptr;
@@ -39,7 +39,7 @@ void* allocate(std::size_t bytes, std::size_t alignment) {
     const void* const mapped = ::mmap(region.start, kRegionBytes, PROT_READ | PROT_WRITE,
                                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     ASSERT(mapped == region.start);
-    if (bytes <= kMostDenseBytes) ::madvise(region.start, kRegionBytes, MADV_HUGEPAGE);
+    if (bytes <= kMaxDenseBytes) ::madvise(region.start, kRegionBytes, MADV_HUGEPAGE);
   }
   ASSERT(region.used_bytes < kRegionBytes);
   return region.start + std::exchange(region.used_bytes, region.used_bytes + bytes);
@@ -48,7 +48,7 @@ void* allocate(std::size_t bytes, std::size_t alignment) {
 void release(void* block) {
   const std::size_t power = (std::bit_cast<std::uintptr_t>(block) - kHeapStart) / kRegionBytes;
   if (power >= regions.size()) return std::free(block);
-  std::memset(block, 0xdd, std::min(std::size_t{1} << power, kMostOverwrittenBytes));
+  std::memset(block, 0xdd, std::min(std::size_t{1} << power, kMaxOverwrittenBytes));
   *static_cast<void**>(block) = std::exchange(regions[power].freed, block);
 }
 

@@ -65,10 +65,10 @@ std::vector<Backlog> partitions_of(const GroupState& group, ReadLogs& logs) {
 // Reads the next records of groups, each only once, until its time is over.
 class NextRecords {
  public:
-  NextRecords(const Requester& requester, ReadLogs& logs, std::chrono::milliseconds patience)
-      : requester_(requester.within(patience)),
+  NextRecords(const Requester& requester, ReadLogs& logs, std::chrono::milliseconds timeout)
+      : requester_(requester.within(timeout)),
         logs_(logs),
-        end_(std::chrono::steady_clock::now() + patience) {}
+        end_(std::chrono::steady_clock::now() + timeout) {}
 
   void add_age(Backlog& backlog) {
     const TopicPartition& name = backlog.partition;
@@ -113,10 +113,10 @@ BacklogSum sum_of_backlogs(std::span<const Backlog> partitions) {
 }
 
 Outcome<std::vector<GroupBacklog>> backlogs_of(Requester& requester, GroupStates groups, Ages ages,
-                                               std::chrono::milliseconds patience) {
+                                               std::chrono::milliseconds timeout) {
   auto logs = logs_of(requester, groups);
   if (!logs) return unexpected(logs.error());
-  NextRecords next_records(requester, *logs, patience);
+  NextRecords next_records(requester, *logs, timeout);
   std::vector<GroupBacklog> all;
   for (GroupState& group : groups) {
     std::vector<Backlog> partitions = partitions_of(group, *logs);
@@ -140,7 +140,7 @@ GroupLags lags_of(const GroupStates& groups, ReadLogs& logs) {
 std::optional<std::int64_t> catch_up_ms(std::optional<std::int64_t> lag,
                                         std::span<const HistoryPoint> points) {
   constexpr std::size_t kSamples = 7;
-  constexpr double kLongestMs = 1e15;
+  constexpr double kMaxMs = 1e15;
   if (!lag || *lag == 0) return lag;
   if (points.empty() || !points.back().lag) return std::nullopt;
   const HistoryPoint& last = points.back();
@@ -151,7 +151,7 @@ std::optional<std::int64_t> catch_up_ms(std::optional<std::int64_t> lag,
   if (peak == &last || last.time_ms <= peak->time_ms) return std::nullopt;
   const double ms_per_offset =
       static_cast<double>(last.time_ms - peak->time_ms) / static_cast<double>(*peak->lag - *last.lag);
-  return static_cast<std::int64_t>(std::clamp(static_cast<double>(*lag) * ms_per_offset, 1.0, kLongestMs));
+  return static_cast<std::int64_t>(std::clamp(static_cast<double>(*lag) * ms_per_offset, 1.0, kMaxMs));
 }
 
 }  // namespace barnabas::services::cluster

@@ -5,8 +5,8 @@
 #include <span>
 
 #include "services/admin/cluster/offsets.h"
-#include "services/admin/cluster/survey/group_states.h"
-#include "services/admin/cluster/survey/history.h"
+#include "services/admin/cluster/sampling/group_states.h"
+#include "services/admin/cluster/sampling/history.h"
 
 namespace barnabas::services::cluster {
 
@@ -46,9 +46,9 @@ BacklogSum sum_of_backlogs(std::span<const Backlog> partitions);
 enum class Ages : std::uint8_t { kOmitted, kIncluded };
 
 // `groups` have their lags. Adds the other partitions of their topics that have records, as the waits do. An
-// age costs a fetch, so those that are not read within `patience` stay unknown.
+// age costs a fetch, so those that are not read within `timeout` stay unknown.
 Outcome<std::vector<GroupBacklog>> backlogs_of(Requester& requester, GroupStates groups, Ages ages,
-                                               std::chrono::milliseconds patience);
+                                               std::chrono::milliseconds timeout);
 
 // The sums of the same backlogs, without a fetch. So markers count in a partition without an offset.
 GroupLags lags_of(const GroupStates& groups, ReadLogs& logs);

@@ -65,13 +65,13 @@ Outcome<void> check_rights(Requester& requester) {
   return {};
 }
 
-void await_change(Requester& requester, std::chrono::milliseconds patience,
+void await_change(Requester& requester, std::chrono::milliseconds timeout,
                   const std::function<Outcome<bool>(Requester&)>& shows) {
   const auto await = [&shows](Requester at) {
     while (!shows(at).value_or(true))
       if (!at.pause()) return;
   };
-  await(requester.within(patience));
+  await(requester.within(timeout));
   Requester brief = requester.within(std::chrono::seconds(1));
   for (const std::int32_t broker : broker_ids(brief).value_or(std::set<std::int32_t>()))
     await(brief.at(broker));

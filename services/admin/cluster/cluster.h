@@ -39,10 +39,10 @@ Outcome<std::vector<client::Node>> brokers(Requester& requester, const AddressOf
 // of its list without an error.
 Outcome<void> check_rights(Requester& requester);
 
-// Waits until `shows` finds a change with a request for any node: for `patience` at the sender's own choice
+// Waits until `shows` finds a change with a request for any node: for `timeout` at the sender's own choice
 // of a broker, then for one second at all others. A broker that takes longer, or has an error, is passed
 // over: the change is made.
-void await_change(Requester& requester, std::chrono::milliseconds patience,
+void await_change(Requester& requester, std::chrono::milliseconds timeout,
                   const std::function<Outcome<bool>(Requester&)>& shows);
 
 }  // namespace barnabas::services::cluster

@@ -19,7 +19,7 @@ bool RecordDecoder::decode(Record& record) {
 
 void RecordDecoder::decode(Record& record, bool is_key, Decoding decoding) {
   // A Long that counts milliseconds since 1970 looks like a prefix with an id above this one.
-  constexpr std::int32_t kUsualIdMax = 65'535;
+  constexpr std::int32_t kMaxUsualId = 65'535;
   using enum Decoding;
   Buffer& bytes = is_key ? *record.key : *record.value;
   std::optional<UsedSchema>& used = is_key ? record.key_schema : record.value_schema;
@@ -27,7 +27,7 @@ void RecordDecoder::decode(Record& record, bool is_key, Decoding decoding) {
   if (decoding != kSchema && decoding != kPlain && decoding != kAuto)
     return scan::decode_as(decoding, bytes, used);
   if (has_registry_ || decoding == kAuto) decode_with_schema(record, is_key, decoding);
-  if (decoding == kAuto && (!used || (used->type.empty() && used->id > kUsualIdMax && outage_.empty())))
+  if (decoding == kAuto && (!used || (used->type.empty() && used->id > kMaxUsualId && outage_.empty())))
     scan::decode_by_guess(bytes, used);
 }
 
@@ -57,8 +57,8 @@ Result<serde::SchemaPtr, std::string> RecordDecoder::schema_of(const serde::Fram
   if (!has_registry_) return unexpected(std::string(kNoRegistry));
   if (const auto found = known_.find({frame.id, frame.guid}); found != known_.end()) return found->second;
   if (!outage_.empty()) return unexpected(outage_);
-  if (known_.size() == kSchemasMax)
-    return unexpected(concat("The records name more than ", kSchemasMax, " schemas."));
+  if (known_.size() == kMaxSchemas)
+    return unexpected(concat("The records name more than ", kMaxSchemas, " schemas."));
   if (known_bytes_ > serde::most_schema_memory())
     return unexpected(concat("The schemas of the records need more than ", serde::most_schema_memory() >> 20,
                              " MiB of memory. Read fewer records at a time."));

@@ -11,7 +11,7 @@ namespace barnabas::services::cluster {
 // For the records of one request, on a thread that may block.
 class RecordDecoder {
  public:
-  static constexpr std::size_t kSchemasMax = 100;  // binary data may look like any number of ids
+  static constexpr std::size_t kMaxSchemas = 100;  // binary data may look like any number of ids
 
   // The arguments outlive the object.
   RecordDecoder(const Service& service, const Rights& rights, const RecordQuery& query)

@@ -38,7 +38,7 @@ class RecordExport : public std::enable_shared_from_this<RecordExport> {
 
  private:
   Outcome<scan::ScanPage> next_page(Job& job, std::string& lines) {
-    question_.query.limit = static_cast<std::int32_t>(std::min(left_, kPageRecordsMax));
+    question_.query.limit = static_cast<std::int32_t>(std::min(left_, kMaxPageRecords));
     auto page = scan::scan_page(job, question_, scan::ScanUse::kTransfer);
     if (!page) return page;
     for (const Record& record : page->records) lines += scan::line_of(question_, record);

@@ -117,7 +117,7 @@ Json copy_records(Job& job) {
   const std::int32_t partitions = check_destination(job, to);
   if (job.failed()) return {};
   question.query.limit =
-      static_cast<std::int32_t>(std::min<std::size_t>(kPageRecordsMax, most_written_records()));
+      static_cast<std::int32_t>(std::min<std::size_t>(kMaxPageRecords, most_written_records()));
   const std::int64_t hidden = scan::hidden_offsets(job, question);
   scan::ScanPage page = job.take(scan::scan_page(job, question, scan::ScanUse::kTransfer));
   std::vector<NewRecord> records;

@@ -11,7 +11,7 @@
 namespace barnabas::services {
 namespace {
 
-constexpr std::size_t kBatchEntriesMax = 10'000;
+constexpr std::size_t kMaxBatchEntries = 10'000;
 
 // A record's key or value, and the type it was sent as.
 struct Content {
@@ -256,7 +256,7 @@ Json produce_batch(Job& job) {
   JsonFields fields(job.document());
   const Json* given = fields.array("entries");
   if (!given || given->empty()) fields.fail("Payload error. Empty batch.");
-  if (given && given->size() > kBatchEntriesMax) fields.fail("Payload error. Too many entries in batch.");
+  if (given && given->size() > kMaxBatchEntries) fields.fail("Payload error. Too many entries in batch.");
   std::vector<Entry> entries;
   for (std::size_t at = 0; fields.error().empty() && at < given->size(); ++at) {
     JsonFields item((*given)[at]);

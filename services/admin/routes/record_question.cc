@@ -14,9 +14,9 @@ namespace barnabas::services {
 namespace {
 
 constexpr std::int64_t kLimitDefault = 100;
-constexpr std::int64_t kPageBytesMax = 1024 * 1024;  // as JSON, this can take six times as much
-constexpr std::int64_t kScanBytesDefault = 16 << 20, kScanBytesMost = 256 << 20;
-constexpr std::size_t kFilterBytesMax = 1024;
+constexpr std::int64_t kMaxPageBytes = 1024 * 1024;  // as JSON, this can take six times as much
+constexpr std::int64_t kScanBytesDefault = 16 << 20, kMaxScanBytes = 256 << 20;
+constexpr std::size_t kMaxFilterBytes = 1024;
 // For decoding and matching the records of one page of a search.
 constexpr std::chrono::seconds kMatchingTime(3);
 
@@ -48,8 +48,8 @@ class RecordParameters {
   // Empty if it is missing.
   std::string text(std::string_view name) {
     std::string given = request_.query_value(name).value_or("");
-    if (given.size() <= kFilterBytesMax) return given;
-    fail(concat("'", name, "' can have at most ", kFilterBytesMax, " bytes."));
+    if (given.size() <= kMaxFilterBytes) return given;
+    fail(concat("'", name, "' can have at most ", kMaxFilterBytes, " bytes."));
     return {};
   }
   ContentFormat format(std::string_view name, Decoding& decoding) {
@@ -111,7 +111,7 @@ void read_search(const Request& request, RecordParameters& parameters, RecordQue
       request, parameters, question.key == ContentFormat::kBase64 || question.value == ContentFormat::kBase64,
       question.met_bad_json);
   search.end_time_ms = parameters.time("end_time");
-  search.scan_bytes = parameters.integer("scan_bytes", 1, kScanBytesMost).value_or(kScanBytesDefault);
+  search.scan_bytes = parameters.integer("scan_bytes", 1, kMaxScanBytes).value_or(kScanBytesDefault);
   const std::string order = request.query_value("order").value_or("partition");
   if (order == "newest")
     search.order = RecordSearch::Order::kNewest;
@@ -194,8 +194,8 @@ RecordQuestion read_record_question(const Request& request, std::int64_t limit_m
   if (const auto partition = parameters.integer("partition", 0, INT32_MAX))
     query.partition = static_cast<std::int32_t>(*partition);
   question.limit = parameters.integer("limit", 1, limit_max);
-  query.limit = static_cast<std::int32_t>(std::min(question.limit.value_or(kLimitDefault), kPageRecordsMax));
-  query.max_bytes = kPageBytesMax;
+  query.limit = static_cast<std::int32_t>(std::min(question.limit.value_or(kLimitDefault), kMaxPageRecords));
+  query.max_bytes = kMaxPageBytes;
   int starts = 0;
   if (request.query_value("offset")) {
     query.start = FromOffsets{{parameters.integer("offset", 0, INT64_MAX).value_or(0)}};

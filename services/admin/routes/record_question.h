@@ -9,7 +9,7 @@
 
 namespace barnabas::services {
 
-inline constexpr std::int64_t kPageRecordsMax = 10'000;
+inline constexpr std::int64_t kMaxPageRecords = 10'000;
 
 inline constexpr QueryParameter kKeyFormat{"key", "string", "How keys are shown; as for 'value'."};
 inline constexpr QueryParameter kValueFormat{
@@ -45,7 +45,7 @@ struct RecordQuestion {
 };
 
 // Reads the parameters of all routes that read records; each route declares those that it accepts.
-RecordQuestion read_record_question(const Request& request, std::int64_t limit_max = kPageRecordsMax);
+RecordQuestion read_record_question(const Request& request, std::int64_t limit_max = kMaxPageRecords);
 // "3,17": an offset for each partition.
 std::optional<FromOffsets> parse_offsets(std::string_view text);
 

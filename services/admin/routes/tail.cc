@@ -10,9 +10,9 @@ namespace barnabas::services {
 namespace {
 
 // The pause between polls doubles while no record arrives.
-constexpr std::chrono::milliseconds kShortestPoll(25), kLongestPoll(250);
+constexpr std::chrono::milliseconds kMinPoll(25), kMaxPoll(250);
 // Proxies close silent connections, and only a write shows that a client has vanished.
-constexpr std::chrono::seconds kLongestSilence(10);
+constexpr std::chrono::seconds kMaxSilence(10);
 constexpr std::int32_t kRecordsPerEvent = 1000;
 
 // Errors that end when a partition has a working leader again.
@@ -66,11 +66,11 @@ class LiveTail : public std::enable_shared_from_this<LiveTail> {
     } else {
       if (state_ != State::kWaiting) part.bytes = event("waiting", response_of(page.error()).body);
       state_ = State::kWaiting;
-      part.pause = kLongestPoll;
+      part.pause = kMaxPoll;
     }
     const auto now = std::chrono::steady_clock::now();
     // An id without data is no event, but moves the position from which the client resumes.
-    if (part.bytes.empty() && now - sent_at_ >= kLongestSilence) part.bytes = concat("id: ", id_, "\n\n");
+    if (part.bytes.empty() && now - sent_at_ >= kMaxSilence) part.bytes = concat("id: ", id_, "\n\n");
     if (!part.bytes.empty()) sent_at_ = now;
     return part;
   }
@@ -89,7 +89,7 @@ class LiveTail : public std::enable_shared_from_this<LiveTail> {
       id_ += concat(index == 0 ? "" : ",", partition.next_offset);
     }
     question_.query.start = std::move(next);
-    pause_ = page.records.empty() ? std::min(pause_ * 2, kLongestPoll) : kShortestPoll;
+    pause_ = page.records.empty() ? std::min(pause_ * 2, kMaxPoll) : kMinPoll;
     BodyPart part{.pause = lag > 0 ? std::chrono::milliseconds(0) : pause_};
     if (question_.search.matches)
       std::erase_if(page.records, std::not_fn(std::cref(question_.search.matches)));
@@ -113,7 +113,7 @@ class LiveTail : public std::enable_shared_from_this<LiveTail> {
   std::string id_ = call_.request.last_event_id;  // the next offset of each partition
   State state_ = State::kNew;
   std::int64_t shown_lag_ = 0;  // in the last event
-  std::chrono::milliseconds pause_ = kShortestPoll;
+  std::chrono::milliseconds pause_ = kMinPoll;
   std::chrono::steady_clock::time_point sent_at_;
 };
 

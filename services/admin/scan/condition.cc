@@ -14,14 +14,14 @@ namespace {
 using ExactNumber = serde::json_schema::Number;
 using Predicate = std::function<bool(RecordFields&)>;
 
-constexpr int kComparisonsMax = 32, kNestingMax = 32;
+constexpr int kMaxComparisons = 32, kMaxNesting = 32;
 
 // Protobuf's JSON has 64-bit numbers as strings, and headers are always strings.
 std::optional<ExactNumber> exact_number(const Json& value) {
-  constexpr std::size_t kDigitsMax = 1000;
+  constexpr std::size_t kMaxDigits = 1000;
   const auto* text = value.get_ptr<const std::string*>();
   if (text == nullptr) return ExactNumber::of(&value);
-  if (text->size() > kDigitsMax || text->find_first_not_of("0123456789+-.eE") != std::string::npos) return {};
+  if (text->size() > kMaxDigits || text->find_first_not_of("0123456789+-.eE") != std::string::npos) return {};
   const auto parsed = json::parse(*text);
   return parsed ? ExactNumber::of(&*parsed) : std::nullopt;
 }
@@ -87,7 +87,7 @@ class ConditionParser {
   }
 
   Predicate single(int depth) {
-    if (depth > kNestingMax) syntax_.expect("at most 32 levels, but has more");
+    if (depth > kMaxNesting) syntax_.expect("at most 32 levels, but has more");
     if (syntax_.take_word("not"))
       return [inner = single(depth + 1)](RecordFields& fields) { return !inner(fields); };
     if (!syntax_.take("(")) return comparison();
@@ -97,7 +97,7 @@ class ConditionParser {
   }
 
   Predicate comparison() {
-    if (++comparisons_ > kComparisonsMax) syntax_.expect("at most 32 comparisons, but has another");
+    if (++comparisons_ > kMaxComparisons) syntax_.expect("at most 32 comparisons, but has another");
     FieldPath path = syntax_.path();
     std::function<bool(const Json&)> test = test_of(path);
     return [path = std::move(path), test = std::move(test)](RecordFields& fields) {

@@ -12,7 +12,7 @@ namespace {
 using Root = FieldPath::Root;
 using StepKind = FieldPath::Step::Kind;
 
-constexpr std::size_t kFieldsMax = 20;
+constexpr std::size_t kMaxFields = 20;
 // In the order of Root.
 constexpr std::string_view kRootNames[] = {"$value",     "$key",    "$headers",
                                            "$partition", "$offset", "$timestamp"};
@@ -184,7 +184,7 @@ const Json& RecordFields::parsed(const std::optional<Buffer>& bytes, std::option
   if (kept) return *kept;
   if (!bytes) return kept.emplace();
   const auto parse = [](std::string_view text) {
-    return json::parse(text, {.depth_max = serde::kMostDepth, .refuses_duplicates = false});
+    return json::parse(text, {.depth_max = serde::kMaxDepth, .refuses_duplicates = false});
   };
   auto value = parse(as_text(*bytes));
   if (const auto quoted = value ? std::nullopt : with_special_numbers_quoted(as_text(*bytes)))
@@ -223,8 +223,8 @@ Result<std::vector<FieldPath>, std::string> parse_field_list(std::string_view te
   do paths.push_back(syntax.path());
   while (syntax.take(","));
   if (auto ended = syntax.end("a comma"); !ended) return unexpected(std::move(ended.error()));
-  if (paths.size() > kFieldsMax)
-    return unexpected(concat("'fields' can have at most ", kFieldsMax, " paths."));
+  if (paths.size() > kMaxFields)
+    return unexpected(concat("'fields' can have at most ", kMaxFields, " paths."));
   return paths;
 }
 

@@ -8,7 +8,7 @@ namespace barnabas::services::scan {
 namespace {
 
 // An import parses 64 levels, of which the line itself is one.
-constexpr std::size_t kDecodedLevelsMax = 63;
+constexpr std::size_t kMaxDecodedLevels = 63;
 
 // Control characters would take six bytes each as text.
 void add_stored(Json& json, const std::string& name, const Buffer* bytes) {
@@ -27,7 +27,7 @@ void add_part(Json& json, const std::string& name, const std::optional<Buffer>& 
   Json& decoded = json[name + "_decoded"] = as_text(*bytes);
   if (format != ContentFormat::kJson) return;
   if (auto parsed =
-          json::parse(as_text(*bytes), {.depth_max = kDecodedLevelsMax, .refuses_duplicates = false}))
+          json::parse(as_text(*bytes), {.depth_max = kMaxDecodedLevels, .refuses_duplicates = false}))
     decoded = std::move(*parsed);
 }
 

@@ -27,7 +27,7 @@ class MessagePackReader {
   }
 
  private:
-  static constexpr int kLevelsMax = 60;
+  static constexpr int kMaxLevels = 60;
 
   void fail(std::string_view why) {
     if (error_.empty()) error_ = why;
@@ -94,7 +94,7 @@ class MessagePackReader {
   }
 
   void items(std::uint64_t count, bool is_map, int level) {
-    if (level == kLevelsMax) return fail("it has more than 60 levels");
+    if (level == kMaxLevels) return fail("it has more than 60 levels");
     out_ += is_map ? '{' : '[';
     for (std::uint64_t at = 0; at < count && error_.empty(); ++at) {
       if (at > 0) out_ += ',';

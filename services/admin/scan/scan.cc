@@ -13,11 +13,11 @@ using Order = RecordSearch::Order;
 // By partition, a cursor is "PARTITION-OFFSET", and may have the end of each partition. For merged
 // partitions, it is "mSEARCHED" with the position in each. These offsets follow dots, and must fit into the
 // head of a request.
-constexpr std::size_t kKeptEndsMax = 1000;
+constexpr std::size_t kMaxKeptEnds = 1000;
 
 std::string ends_text(const RecordPage& page, std::int64_t PartitionOffsets::* end) {
   std::string text;
-  if (page.partitions.size() > kKeptEndsMax) return text;
+  if (page.partitions.size() > kMaxKeptEnds) return text;
   for (const PartitionOffsets& partition : page.partitions) text += concat('.', partition.*end);
   return text;
 }

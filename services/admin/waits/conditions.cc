@@ -136,7 +136,7 @@ Missing missing_assignments(Job& job, Progress&) {
 }
 
 Missing missing_reads(Job& job, Progress&) {
-  constexpr std::size_t kReadsMax = 10;  // that have found a record; the others are left to a later look
+  constexpr std::size_t kMaxReads = 10;  // that have found a record; the others are left to a later look
   Readers readers = find_readers(job);
   const cluster::Offsets positions = positions_of(job, readers);
   Missing missing;
@@ -155,7 +155,7 @@ Missing missing_reads(Job& job, Progress&) {
     // An offset beyond the end says nothing about the records of this log, as in cluster::Backlog.
     if (offset > end && offset != kAllDelivered) offset = 0;
     if (offset >= end) continue;
-    if (missing.size() == kReadsMax) {
+    if (missing.size() == kMaxReads) {
       missing.emplace_back("Further partitions were not checked.");
       break;
     }

@@ -16,13 +16,13 @@ using std::chrono::milliseconds;
 using Condition = Missing (*)(Job&, Progress&);
 
 // The longest wait ends before the endpoint's own limit.
-constexpr std::int64_t kUsualWaitMs = 10'000, kLongestWaitMs = 50'000;
-constexpr milliseconds kLongestPause(50);
+constexpr std::int64_t kUsualWaitMs = 10'000, kMaxWaitMs = 50'000;
+constexpr milliseconds kMaxPause(50);
 // A look at a broker that does not respond may last so much longer than the wait.
-constexpr milliseconds kShortestLook(1'000);
+constexpr milliseconds kMinLook(1'000);
 // Each wait keeps a connection of the endpoint.
-constexpr long kWaitsMax = 64;
-constexpr std::size_t kSentencesMax = 20;
+constexpr long kMaxWaits = 64;
+constexpr std::size_t kMaxSentences = 20;
 
 // Errors that may end by themselves.
 bool may_pass(const ClusterError& error) {
@@ -37,7 +37,7 @@ struct Wait {
   Responder responder;
   Condition condition;
   milliseconds timeout;
-  std::shared_ptr<const int> place;  // among those that kWaitsMax counts
+  std::shared_ptr<const int> place;  // among those that kMaxWaits counts
   Time began = std::chrono::steady_clock::now();
   milliseconds pause{1};
   Progress progress = {};
@@ -48,9 +48,9 @@ struct Wait {
 };
 
 Response time_out(const Wait& wait, Missing missing) {
-  if (const std::size_t count = missing.size(); count > kSentencesMax) {
-    missing.resize(kSentencesMax);
-    missing.push_back(concat("There are ", count - kSentencesMax, " more."));
+  if (const std::size_t count = missing.size(); count > kMaxSentences) {
+    missing.resize(kMaxSentences);
+    missing.push_back(concat("There are ", count - kMaxSentences, " more."));
   }
   return error_response(504, 50401,
                         concat("Not within ", wait.timeout.count(), " ms. ", joined(missing, " ")));
@@ -60,7 +60,7 @@ void look_soon(std::unique_ptr<Wait> wait);
 
 void look(std::unique_ptr<Wait> wait, const Requester& whole) {
   if (auto refusal = wait->call.lapse()) return wait->responder.send(std::move(*refusal));
-  Requester requester = whole.within(std::max(wait->timeout - wait->waited(), kShortestLook));
+  Requester requester = whole.within(std::max(wait->timeout - wait->waited(), kMinLook));
   Job job(wait->call, requester);
   wait->progress.has_more = false;
   Missing missing = wait->condition(job, wait->progress);
@@ -70,7 +70,7 @@ void look(std::unique_ptr<Wait> wait, const Requester& whole) {
   if (missing.empty()) return wait->responder.send(json_response(200, {{"waited_ms", waited.count()}}));
   if (waited >= wait->timeout) return wait->responder.send(time_out(*wait, std::move(missing)));
   if (wait->progress.has_more) return look_soon(std::move(wait));
-  wait->pause = std::min({wait->pause * 2, kLongestPause, wait->timeout - waited});
+  wait->pause = std::min({wait->pause * 2, kMaxPause, wait->timeout - waited});
   const milliseconds pause = wait->pause;
   requester.sender().after(pause, [later = std::move(wait)](const Result<void, client::Error>& due) mutable {
     if (!due) return later->responder.send(response_of(due.error()));
@@ -88,11 +88,11 @@ template <Condition condition>
 Json begin(Job& job) {
   const auto given = job.request.query_value("timeout_ms");
   const std::int64_t ms = given ? parse_number<std::int64_t>(*given).value_or(-1) : kUsualWaitMs;
-  if (ms < 0 || ms > kLongestWaitMs)
-    return job.bad_request(concat("'timeout_ms' must be from 0 to ", kLongestWaitMs, "."));
+  if (ms < 0 || ms > kMaxWaitMs)
+    return job.bad_request(concat("'timeout_ms' must be from 0 to ", kMaxWaitMs, "."));
   std::shared_ptr<const int> place = job.service.waits;
-  if (place.use_count() > kWaitsMax + 1)
-    return job.fail({ClusterError::Kind::kRetriable, concat(kWaitsMax, " other requests are waiting.")});
+  if (place.use_count() > kMaxWaits + 1)
+    return job.fail({ClusterError::Kind::kRetriable, concat(kMaxWaits, " other requests are waiting.")});
   return job.answer_later([call = Call(job), ms, place = std::move(place)](Responder responder) mutable {
     look_soon(std::make_unique<Wait>(
         Wait{call, std::move(responder), condition, milliseconds(ms), std::move(place)}));

@@ -48,7 +48,7 @@ TEST(Histories, WhatIsNotKeptIsUnknownAndNotZero) {
   cluster::GroupLags lags;
   for (std::int64_t lag = 1; lag <= 150; ++lag) lags[concat(1000 + lag)] = lag;
   for (std::int64_t step = 0; step < 400; ++step) history.add({.time_ms = kNow + step, .lags = lags});
-  EXPECT_EQ(history.points({}, {}).size(), History::kPointsMax);
+  EXPECT_EQ(history.points({}, {}).size(), History::kMaxPoints);
   EXPECT_EQ(history.points({}, {}).back().lag, 150 * 151 / 2);
   EXPECT_EQ(history.points({}, "1150").back().lag, 150);
   EXPECT_EQ(history.points({}, "1001").back().lag, std::nullopt);

@@ -10,7 +10,7 @@
 namespace barnabas::registry {
 namespace {
 
-constexpr std::size_t kMostSubjectBytes = 1000;
+constexpr std::size_t kMaxSubjectBytes = 1000;
 constexpr std::string_view kAllContexts = ":*:";
 constexpr std::string_view kEverywhere = ":.__GLOBAL:";
 
@@ -45,10 +45,10 @@ Outcome<std::string> Call::scope() const {
   const auto given = request.parameters.find("subject");
   std::string name = qualified(given != request.parameters.end() ? given->second : "");
   const std::string_view own = serde::without_context(name);
-  if (name.size() > kMostSubjectBytes || !is_utf8(name) || own == "__GLOBAL" || own == "__EMPTY" ||
+  if (name.size() > kMaxSubjectBytes || !is_utf8(name) || own == "__GLOBAL" || own == "__EMPTY" ||
       own.starts_with(":.") ||
       std::ranges::any_of(name, [](unsigned char one) { return one < 0x20 || one == 0x7f; }))
-    return failure(Code::kInvalidSubject, "A subject has up to ", kMostSubjectBytes,
+    return failure(Code::kInvalidSubject, "A subject has up to ", kMaxSubjectBytes,
                    " bytes of UTF-8 without control characters, and is neither __GLOBAL nor __EMPTY.");
   if (!may(right, name, security::Audit::kAll)) return forbidden(request.user, name);
   return name;

@@ -283,7 +283,7 @@ std::vector<std::string> reservation_problems(const Call& call, const Offer& off
       if (!reserved.contains(name))
         problems.push_back(concat("'", name, "' must stay in ", kReservedProperty, "."));
   }
-  problems.resize(std::min(problems.size(), serde::kMostProblems));
+  problems.resize(std::min(problems.size(), serde::kMaxProblems));
   return problems;
 }
 

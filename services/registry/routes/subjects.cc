@@ -8,7 +8,7 @@
 namespace barnabas::registry {
 namespace {
 
-constexpr std::size_t kMostListedSchemas = 1000;
+constexpr std::size_t kMaxListedSchemas = 1000;
 
 Outcome<Value> version_in_path(const Call& call) {
   const auto subject = call.subject_to_read();
@@ -112,14 +112,14 @@ Outcome<Reply> list_schemas(Call& call) {
       aliases[serde::in_context(serde::context_of(scope), *target)].push_back(scope);
   }
   const auto limit = parse_number<std::size_t>(call.request.query_value("limit").value_or("")).value_or(0);
-  const std::size_t end = first + (limit > 0 ? std::min(limit, kMostListedSchemas) : kMostListedSchemas);
+  const std::size_t end = first + (limit > 0 ? std::min(limit, kMaxListedSchemas) : kMaxListedSchemas);
   const std::int64_t most_bytes = shares::kOneSchemaList.bytes();
   std::size_t bytes = 0;
   Value list;
   for (const auto& [subject, versions] : call.state.subjects()) {
     if (!call.lists(subject, false) && !(aliases.contains(subject) && call.sees(subject))) continue;
     for (const Numbered& version : versions) {
-      if (list.size() == end) return call.page(std::move(list), kMostListedSchemas);
+      if (list.size() == end) return call.page(std::move(list), kMaxListedSchemas);
       if (!is_shown(version.second, shown) || (only_latest && &version != newest(versions, shown))) continue;
       if (rule_type && !has_rule(version.second.entry->content.rule_set, *rule_type)) continue;
       list.push_back(list.size() < first ? Value() : call.described(subject, version));  // page() drops null
@@ -130,7 +130,7 @@ Outcome<Reply> list_schemas(Call& call) {
                        " bytes. Ask for its parts with 'offset' and 'limit'.");
     }
   }
-  return call.page(std::move(list), kMostListedSchemas);
+  return call.page(std::move(list), kMaxListedSchemas);
 }
 
 }  // namespace barnabas::registry

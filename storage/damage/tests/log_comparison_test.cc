@@ -51,10 +51,10 @@ class Replicas {
     const auto read = [&](Log& log) {
       meanwhile();
       const auto excerpt = LogExcerpt::read(log, comparison.position(), comparison.end(), 300);
-      return excerpt ? excerpt->prints(7).value() : RecordPrints{-1};
+      return excerpt ? excerpt->prints(7).value() : RecordFingerprints{-1};
     };
     while (!comparison.is_done()) {
-      const RecordPrints first = read(*logs_[0]), second = read(*logs_[1]);
+      const RecordFingerprints first = read(*logs_[0]), second = read(*logs_[1]);
       if (const std::int64_t to = std::min(first.to, second.to); to >= 0)
         comparison.take(first.records, second.records, to, next_);
       else

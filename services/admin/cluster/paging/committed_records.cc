@@ -10,7 +10,7 @@ namespace {
 
 // Small at first: a merge of many partitions may need only one record from each.
 constexpr std::int64_t kFirstReadBytes = 1 << 14;
-constexpr std::int64_t kReadBytesMax = 1 << 18;
+constexpr std::int64_t kMaxReadBytes = 1 << 18;
 
 std::optional<Buffer> copy_of_bytes(const std::optional<ByteView>& bytes) {
   if (!bytes) return std::nullopt;
@@ -67,7 +67,7 @@ Result<std::int64_t, ClusterError> walk_committed(const ReadableLog& log, std::i
         });
     if (!more) return refuse(protocol::ErrorCode::kCorruptMessage, more.error().message);
     if (!*more) return on == WalkOn::kEndBefore ? position.offset - 1 : position.offset;
-    read_bytes = std::min(read_bytes * 4, kReadBytesMax);
+    read_bytes = std::min(read_bytes * 4, kMaxReadBytes);
   }
   return std::min(position.offset, end);
 }

@@ -15,9 +15,9 @@ using protocol::ErrorCode;
 using PageResult = Result<RecordPage, ClusterError>;
 using Failure = std::optional<ClusterError>;
 
-constexpr std::int64_t kScanBytesMax = 64 << 20;  // for one page
+constexpr std::int64_t kMaxPageScanBytes = 64 << 20;  // for one page
 // Each partition is read at least once for a page, and its offset is part of the link to the next page.
-constexpr std::size_t kMergedPartitionsMax = 1000;
+constexpr std::size_t kMaxMergedPartitions = 1000;
 
 // Fills one page. Reads the partitions one after the other and keeps only the first records of all of them
 // that fit, so that a thousand partitions need no more memory than one. Used by one thread, for one request.
@@ -65,11 +65,11 @@ class PageReader {
     return std::nullopt;
   }
   Failure find(const FromTail& from) {
-    if (from.count <= kTailMax) {
+    if (from.count <= kMaxTail) {
       if (auto failure = find_tail(ranges_, from.count, bytes_left_)) return failure;
     } else if (ranges_.size() > 1) {
       return cluster_error(ErrorCode::kInvalidRequest,
-                           concat("'tail' can be at most ", kTailMax,
+                           concat("'tail' can be at most ", kMaxTail,
                                   " for several partitions. Select one with 'partition'."));
     }
     if (ranges_.size() != 1) return std::nullopt;
@@ -77,7 +77,7 @@ class PageReader {
     auto& [partition, earliest, latest, next] = ranges_.front().offsets;
     const std::int64_t held = std::max<std::int64_t>(latest - earliest, 0);
     const std::int64_t start = latest - std::min(from.count, held);
-    next = from.count <= kTailMax ? std::min(next, start) : start;
+    next = from.count <= kMaxTail ? std::min(next, start) : start;
     return std::nullopt;
   }
 
@@ -139,15 +139,15 @@ class PageReader {
   std::map<RecordPlace, Record> kept_;
   std::optional<RecordPlace> end_;
   std::int64_t bytes_ = 0;  // of the records in kept_
-  std::int64_t bytes_left_ = kScanBytesMax;
+  std::int64_t bytes_left_ = kMaxPageScanBytes;
 };
 
 }  // namespace
 
 Result<std::int32_t, ClusterError> last_merged_partition(std::size_t partitions) {
-  if (partitions <= kMergedPartitionsMax) return static_cast<std::int32_t>(partitions) - 1;
+  if (partitions <= kMaxMergedPartitions) return static_cast<std::int32_t>(partitions) - 1;
   return refuse(ErrorCode::kInvalidRequest,
-                concat("The topic has ", partitions, " partitions, but at most ", kMergedPartitionsMax,
+                concat("The topic has ", partitions, " partitions, but at most ", kMaxMergedPartitions,
                        " can be read together. Select one with 'partition'."));
 }
 

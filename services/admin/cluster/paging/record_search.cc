@@ -92,10 +92,10 @@ class MergedSearch {
   }
 
  private:
-  static constexpr std::int64_t kPieceBytes = 512 << 10, kPieceBytesMax = 4 << 20;
+  static constexpr std::int64_t kPieceBytes = 512 << 10, kMaxPieceBytes = 4 << 20;
   static constexpr std::int64_t kRecordBytes = 64;  // counted besides the content
-  static constexpr std::int64_t kWidthMax = std::int64_t{1} << 40;
-  static constexpr int kStepsToWidthMax = 20;
+  static constexpr std::int64_t kMaxWidth = std::int64_t{1} << 40;
+  static constexpr int kStepsToMaxWidth = 20;
 
   // The unsearched part of a partition.
   struct Rest {
@@ -130,24 +130,24 @@ class MergedSearch {
   Outcome<void> step(Rest& rest) {
     const std::int64_t to = rest.bound.offset, from = std::max(rest.offsets.earliest_offset, to - rest.width);
     std::vector<Record> piece;
-    std::int64_t room = kPieceBytesMax, held = 0;
+    std::int64_t room = kMaxPieceBytes, held = 0;
     const OffsetRange wanted = mirrored({from, to});
     const auto reached = walk_committed(
         *rest.log, wanted.earliest_offset, wanted.latest_offset, room, [&](const CommittedRecord& seen) {
           held += kRecordBytes + content_bytes(piece.emplace_back(copy_of(seen)));
           LargeWork::note(4 * static_cast<std::size_t>(held));
-          return held > kPieceBytesMax ? WalkOn::kEndHere : WalkOn::kNext;
+          return held > kMaxPieceBytes ? WalkOn::kEndHere : WalkOn::kNext;
         });
     if (!reached) return unexpected(reached.error());
     // Every page must learn the time of each partition, so that read is free.
-    if (rest.knows_time || piece.empty()) unread_ -= kPieceBytesMax - room;
+    if (rest.knows_time || piece.empty()) unread_ -= kMaxPieceBytes - room;
     if (*reached < wanted.latest_offset && to - from > 1) {
       rest.width = std::max<std::int64_t>((to - from) / 4, 1);
       return {};
     }
     // Markers, aborted records and compaction leave gaps of unknown size.
     rest.width =
-        std::clamp<std::int64_t>(held == 0 ? rest.width * 4 : (to - from) * kPieceBytes / held, 1, kWidthMax);
+        std::clamp<std::int64_t>(held == 0 ? rest.width * 4 : (to - from) * kPieceBytes / held, 1, kMaxWidth);
     if (is_mirrored_) std::ranges::reverse(piece);
     if (!rest.knows_time && !piece.empty()) {
       rest.knows_time = true;
@@ -155,7 +155,7 @@ class MergedSearch {
       return {};
     }
     // The next page begins with a narrow piece again, so a page must not end early within a gap.
-    has_moved_ = has_moved_ || !piece.empty() || ++empty_pieces_ == kStepsToWidthMax;
+    has_moved_ = has_moved_ || !piece.empty() || ++empty_pieces_ == kStepsToMaxWidth;
     if (search(rest, piece)) rest.bound.offset = from;
     return {};
   }

@@ -78,9 +78,9 @@ struct ResetTarget {
 };
 
 ResetTarget reset_target(Job& job) {
-  constexpr std::int64_t kLongestShift = INT64_MAX / 2;
+  constexpr std::int64_t kMaxShift = INT64_MAX / 2;
   ResetTarget target{job.body.integer("to_offset", 0, INT64_MAX), std::nullopt,
-                     job.body.integer("shift_by", -kLongestShift, kLongestShift)};
+                     job.body.integer("shift_by", -kMaxShift, kMaxShift)};
   const auto end = job.body.text("to"), time = job.body.scalar("to_time");
   if (target.offset.has_value() + target.shift.has_value() + end.has_value() + time.has_value() != 1)
     job.refuse("Exactly one of 'to', 'to_offset', 'to_time' and 'shift_by' is needed.");

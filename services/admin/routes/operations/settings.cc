@@ -131,10 +131,10 @@ void alter_user(Job& job, const std::vector<ScramHash>& hashes, const std::optio
 }
 
 Json set_password(Job& job) {
-  constexpr std::int64_t kMostIterations = 16384;  // Kafka's limit
+  constexpr std::int64_t kMaxIterations = 16384;  // Kafka's limit
   const std::string password = job.body.required_text("password");
   if (password.empty()) job.refuse("'password' must not be empty.");
-  const auto iterations = job.body.integer("iterations", security::kScramIterations, kMostIterations);
+  const auto iterations = job.body.integer("iterations", security::kScramIterations, kMaxIterations);
   alter_user(job, mechanisms_of(job, job.body.text("mechanism")), password,
              static_cast<std::int32_t>(iterations.value_or(security::kScramIterations)));
   return user_json(find_user(job));

@@ -85,8 +85,8 @@ std::string offered_schema(Job& job, const CallerSchemas& schemas) {
   const auto source = serde::read_source(offer);
   if (!source) job.bad_request(source.error());
   if (job.failed()) return {};
-  if (source->references.size() > serde::kMostReferences)
-    job.bad_request(concat("A schema can have at most ", serde::kMostReferences, " references."));
+  if (source->references.size() > serde::kMaxReferences)
+    job.bad_request(concat("A schema can have at most ", serde::kMaxReferences, " references."));
   const std::string_view context = serde::context_of(job.parameter("subject"));
   for (const serde::Reference& reference : source->references) {
     if (job.failed()) break;

@@ -8,7 +8,7 @@
 #include "common/monitoring/metrics.h"
 #include "common/strings/text.h"
 #include "services/admin/cluster/backlogs.h"
-#include "services/admin/cluster/survey/watch.h"
+#include "services/admin/cluster/sampling/watch.h"
 #include "services/admin/list.h"
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
@@ -28,7 +28,7 @@ using Count = std::optional<std::int64_t>;
 // A summary shows what is known in time, so that a broker that hangs does not hide the names.
 constexpr std::chrono::seconds kDetailTimeout(3);
 // For the fetches that find the ages of unread records.
-constexpr std::chrono::milliseconds kListPatience(500), kGroupPatience(2000), kMetricsPatience(5000);
+constexpr std::chrono::milliseconds kListTimeout(500), kGroupTimeout(2000), kMetricsTimeout(5000);
 constexpr std::size_t kRebalancesShown = 50;
 
 Count count_in(const cluster::Offsets& counts, const TopicPartition& partition) {
@@ -78,13 +78,13 @@ PartitionDetails partition_details(Job& job, const std::vector<Topic>& topics) {
 
 // Drops the positions in other topics, and adds the lags of the rest.
 std::vector<GroupBacklog> backlogs_in(Job& job, GroupStates groups, Ages ages,
-                                      std::chrono::milliseconds patience,
+                                      std::chrono::milliseconds timeout,
                                       const std::function<bool(const std::string&)>& is_shown) {
   groups = job.call(cluster::with_offsets, std::move(groups));
   for (GroupState& group : groups)
     std::erase_if(group.positions, [&](const GroupPosition& one) { return !is_shown(one.partition.topic); });
   groups = job.call(cluster::with_lags, std::move(groups), nullptr);
-  return job.call(cluster::backlogs_of, std::move(groups), ages, patience);
+  return job.call(cluster::backlogs_of, std::move(groups), ages, timeout);
 }
 
 std::map<std::string, std::vector<Backlog>> by_topic(const GroupBacklog& group) {
@@ -107,7 +107,7 @@ std::optional<std::map<std::string, Json>> readers_of(const Job& job, const std:
   for (const Topic& topic : topics) readers[topic.name] = Json::array();
   const auto is_listed = [&readers](const std::string& name) { return readers.contains(name); };
   for (const GroupBacklog& group :
-       backlogs_in(look, visible_groups(look), Ages::kOmitted, kListPatience, is_listed))
+       backlogs_in(look, visible_groups(look), Ages::kOmitted, kListTimeout, is_listed))
     for (const auto& [name, part] : by_topic(group))
       readers[name].push_back(group_with_lag(group.info, cluster::sum_of_backlogs(part)));
   if (look.failed()) return std::nullopt;
@@ -174,8 +174,8 @@ Json get_topic_summary(Job& job) {
   return json;
 }
 
-std::vector<GroupBacklog> visible_backlogs(Job& job, GroupStates groups, std::chrono::milliseconds patience) {
-  return backlogs_in(job, std::move(groups), Ages::kIncluded, patience,
+std::vector<GroupBacklog> visible_backlogs(Job& job, GroupStates groups, std::chrono::milliseconds timeout) {
+  return backlogs_in(job, std::move(groups), Ages::kIncluded, timeout,
                      [&job](const std::string& topic) { return job.sees(ResourceType::kTopic, topic); });
 }
 
@@ -200,7 +200,7 @@ Json list_group_summaries(Job& job) {
   const std::size_t total =
       keep_page(job.request, groups, [](const GroupState& group) { return group.info.group_id; });
   Json list = Json::array();
-  for (const GroupBacklog& group : visible_backlogs(job, std::move(groups), kListPatience))
+  for (const GroupBacklog& group : visible_backlogs(job, std::move(groups), kListTimeout))
     list.push_back(group_summary(group));
   return {{"total_count", total}, {"data", std::move(list)}};
 }
@@ -212,7 +212,7 @@ Json get_lag_metrics(Job& job) {
     if (count)
       writer.gauge(concat("barnabas_consumergroup_", name), help, labels, static_cast<double>(*count) / unit);
   };
-  for (const GroupBacklog& group : visible_backlogs(job, visible_groups(job), kMetricsPatience)) {
+  for (const GroupBacklog& group : visible_backlogs(job, visible_groups(job), kMetricsTimeout)) {
     gauge("catch_up_seconds", "Time until the lag is 0, at the rate of its recent fall.",
           {{"consumergroup", group.info.group_id}}, time_to_catch_up(job, group), 1000);
     for (const auto& [topic, part] : by_topic(group)) {
@@ -239,7 +239,7 @@ Json member_summary(const Job& job, const GroupMember& member) {
 
 Json get_group_summary(Job& job) {
   const auto groups =
-      visible_backlogs(job, visible_groups(job, job.request.parameter("group_id")), kGroupPatience);
+      visible_backlogs(job, visible_groups(job, job.request.parameter("group_id")), kGroupTimeout);
   if (groups.empty()) return {};
   const GroupBacklog& group = groups.front();
   Json members = Json::array(), offsets = Json::array(), causes = Json::array();

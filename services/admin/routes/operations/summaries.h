@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "services/admin/cluster/survey/group_states.h"
-#include "services/admin/cluster/survey/history.h"
+#include "services/admin/cluster/sampling/group_states.h"
+#include "services/admin/cluster/sampling/history.h"
 #include "services/admin/job.h"
 
 namespace barnabas::services::operations {

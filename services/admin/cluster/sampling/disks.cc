@@ -1,4 +1,4 @@
-#include "services/admin/cluster/survey/disks.h"
+#include "services/admin/cluster/sampling/disks.h"
 
 #include "client/admin/replicas.h"
 #include "services/admin/cluster/cluster.h"

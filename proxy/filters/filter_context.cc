@@ -1,4 +1,4 @@
-#include "proxy/filters/passage.h"
+#include "proxy/filters/filter_context.h"
 
 #include <utility>
 
@@ -7,8 +7,8 @@
 
 namespace barnabas::proxy {
 
-Passage::Passage(std::shared_ptr<Client> from, Audit& audit, protocol::ApiKey key, std::int16_t in_version,
-                 std::size_t bytes)
+FilterContext::FilterContext(std::shared_ptr<Client> from, Audit& audit, protocol::ApiKey key,
+                             std::int16_t in_version, std::size_t bytes)
     : client(std::move(from)),
       who{{}, client->address, client->principal, client->login},
       api(key),
@@ -17,17 +17,17 @@ Passage::Passage(std::shared_ptr<Client> from, Audit& audit, protocol::ApiKey ke
       audit_(audit),
       sent_version_(in_version) {}
 
-std::string_view Passage::api_name() const {
+std::string_view FilterContext::api_name() const {
   const protocol::ApiInfo* info = protocol::find_api(static_cast<std::int16_t>(api));
   return info == nullptr ? std::string_view() : info->name;
 }
 
-std::optional<std::string_view> Passage::own_name(std::string_view upstream) const {
+std::optional<std::string_view> FilterContext::own_name(std::string_view upstream) const {
   if (!upstream.starts_with(prefix()) || upstream.size() == prefix().size()) return std::nullopt;
   return upstream.substr(prefix().size());
 }
 
-bool Passage::is_enforced(const Refusal& why) const {
+bool FilterContext::is_enforced(const Refusal& why) const {
   if (!why.rule.empty()) {
     audit({.event = "request",
            .result = why.reports_only ? "reported" : "refused",
@@ -40,15 +40,15 @@ bool Passage::is_enforced(const Refusal& why) const {
   return !why.reports_only;
 }
 
-bool Passage::has_room_for(const Field& refused) {
+bool FilterContext::has_room_for(const Field& refused) {
   refused_items_ += refused.size();
-  if (refused_items_ > kRefusedItemsMax)
-    closes = concat("more than ", kRefusedItemsMax, " items of a request are refused");
+  if (refused_items_ > kMaxRefusedItems)
+    closes = concat("more than ", kMaxRefusedItems, " items of a request are refused");
   if (closes.empty()) refused.for_each([this](const Field& inner) { has_room_for(inner); });
   return closes.empty();
 }
 
-Fate Passage::refuse(const Name& name, const Refusal& why) {
+Fate FilterContext::refuse(const Name& name, const Refusal& why) {
   last_refused = {};
   if (!name.is_of_item()) refuse_all(why);
   if (!name.is_of_item() || of_all_ || !is_enforced(why)) return Fate::kStays;
@@ -60,7 +60,7 @@ Fate Passage::refuse(const Name& name, const Refusal& why) {
 }
 
 // Refuses a topic that has only this partition, so that the other partitions pass.
-Fate Passage::refuse_partition(Name topic, const Field& partition, const Refusal& why) {
+Fate FilterContext::refuse_partition(Name topic, const Field& partition, const Refusal& why) {
   const auto scratch = Message::make_request(api, sent_version_);
   const Field alone = (*scratch)["topic_data"].add();
   for (const char* field : {"name", "topic_id"}) alone[field].copy(topic.item[field]);
@@ -69,11 +69,11 @@ Fate Passage::refuse_partition(Name topic, const Field& partition, const Refusal
   return refuse(topic, why);
 }
 
-void Passage::refuse_all(const Refusal& why) {
+void FilterContext::refuse_all(const Refusal& why) {
   if (!of_all_ && is_enforced(why)) of_all_ = why;
 }
 
-Fate Passage::hide(const Name& name, protocol::ErrorCode code) const {
+Fate FilterContext::hide(const Name& name, protocol::ErrorCode code) const {
   if (!asks_by_id || name.id == nullptr) return Fate::kLeaves;
   const Uuid id = *name.id;
   name.item.reset();
@@ -83,7 +83,7 @@ Fate Passage::hide(const Name& name, protocol::ErrorCode code) const {
   return Fate::kStays;
 }
 
-void Passage::audit(AuditEvent event) const {
+void FilterContext::audit(AuditEvent event) const {
   event.api = api_name();
   event.tenant = prefix();
   audit_.write(who, event);

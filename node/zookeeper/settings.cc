@@ -1,4 +1,4 @@
-#include "node/zookeeper/stack_settings.h"
+#include "node/zookeeper/settings.h"
 
 #include <algorithm>
 #include <array>
@@ -17,7 +17,7 @@ constexpr std::array kOfKRaft{"process.roles", "controller.quorum.voters",
 // Each is 1 in a stack with one broker. The defaults do not count, since some of them are 3.
 constexpr std::array kOfSeveral{"default.replication.factor", "offsets.topic.replication.factor",
                                 "transaction.state.log.replication.factor", "min.insync.replicas"};
-constexpr int kShortestTimeoutMs = 100;
+constexpr int kMinTimeoutMs = 100;
 
 std::string text_of(const broker::ConfigTexts& texts, std::string_view key) {
   const auto found = texts.find(key);
@@ -34,8 +34,8 @@ Result<void, std::string> read_timeout(const broker::ConfigTexts& texts, std::st
   if (text.empty()) return {};
   const auto value = parse_number<std::int32_t>(text);
   if (!value) return unexpected(invalid(text, key, "Not a number of type INT"));
-  if (*value < kShortestTimeoutMs)
-    return unexpected(invalid(text, key, concat("Value must be at least ", kShortestTimeoutMs)));
+  if (*value < kMinTimeoutMs)
+    return unexpected(invalid(text, key, concat("Value must be at least ", kMinTimeoutMs)));
   timeout = std::chrono::milliseconds(*value);
   return {};
 }
@@ -61,10 +61,10 @@ bool has_kraft_settings(const broker::ConfigTexts& texts) {
   return std::ranges::any_of(kOfKRaft, [&texts](const char* key) { return !text_of(texts, key).empty(); });
 }
 
-Result<std::optional<StackSettings>, std::string> take_stack_settings(broker::ConfigTexts& texts) {
+Result<std::optional<ZooKeeperSettings>, std::string> take_zookeeper_settings(broker::ConfigTexts& texts) {
   const std::string connect = text_of(texts, kConnect);
   if (connect.empty() || has_kraft_settings(texts)) return std::nullopt;
-  StackSettings settings;
+  ZooKeeperSettings settings;
   auto ensemble = client::zookeeper::parse_ensemble(connect);
   if (!ensemble) return unexpected(invalid(connect, kConnect, ensemble.error()));
   settings.ensemble = std::move(*ensemble);
@@ -79,7 +79,7 @@ Result<std::optional<StackSettings>, std::string> take_stack_settings(broker::Co
                                : settings.connection_timeout;
   // Many files repeat Kafka's default, so only a longer timeout shows that ZooKeeper is expected to be late.
   const bool is_raised = !text_of(texts, kConnectionTimeout).empty() &&
-                         settings.connection_timeout > StackSettings().connection_timeout;
+                         settings.connection_timeout > ZooKeeperSettings().connection_timeout;
   if (is_raised || settings.connection_timeout < settings.name_timeout)
     settings.name_timeout = settings.connection_timeout;
   const auto above_one = [&texts](const char* key) {

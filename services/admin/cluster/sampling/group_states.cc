@@ -1,4 +1,4 @@
-#include "services/admin/cluster/survey/group_states.h"
+#include "services/admin/cluster/sampling/group_states.h"
 
 #include <algorithm>
 #include <map>
@@ -15,8 +15,8 @@
 namespace barnabas::services::cluster {
 namespace {
 
-constexpr std::size_t kProbesMax = 200;
-constexpr std::int64_t kProbedLagMax = 1000;
+constexpr std::size_t kMaxProbes = 200;
+constexpr std::int64_t kMaxProbedLag = 1000;
 
 Group common_form(Group group) {
   return group;
@@ -76,13 +76,13 @@ void discount_markers(Requester& requester, GroupStates& groups, const Leaders& 
   for (GroupState& group : groups) {
     const GroupState* before = earlier != nullptr ? find_group_state(*earlier, group.info.group_id) : nullptr;
     for (GroupPosition& now : group.positions) {
-      if (group.info.type == "share" || now.lag.value_or(0) == 0 || *now.lag > kProbedLagMax) continue;
+      if (group.info.type == "share" || now.lag.value_or(0) == 0 || *now.lag > kMaxProbedLag) continue;
       const GroupPosition* was = before != nullptr ? before->find(now.partition) : nullptr;
       const bool rests = was != nullptr && was->offset == now.offset && was->end == now.end;
       if (rests && was->is_probed) {
         now.lag = std::min(now.lag, was->lag);
         now.is_probed = true;
-      } else if ((rests || earlier == nullptr) && probed.size() < kProbesMax) {
+      } else if ((rests || earlier == nullptr) && probed.size() < kMaxProbes) {
         probed.push_back(&now);
       }
     }

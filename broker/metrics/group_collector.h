@@ -17,7 +17,7 @@
 namespace barnabas::broker {
 
 // Created for one scrape. Shared with the callbacks, which run on any thread and possibly after the scrape.
-class GroupSurvey : public std::enable_shared_from_this<GroupSurvey> {
+class GroupCollector : public std::enable_shared_from_this<GroupCollector> {
  public:
   struct Offset {
     std::int32_t partition = 0;
@@ -36,9 +36,9 @@ class GroupSurvey : public std::enable_shared_from_this<GroupSurvey> {
   void ask(groups::GroupCoordinator& coordinator, share::Persister& share_states,
            const MetadataCache& metadata);
   using Groups = std::map<std::string, Group>;
-  // Blocks until all answers have arrived, at most for `patience`, and returns what is known. No group is
+  // Blocks until all answers have arrived, at most for `timeout`, and returns what is known. No group is
   // known while a shard is loading. Call once.
-  Groups wait(std::chrono::milliseconds patience);
+  Groups wait(std::chrono::milliseconds timeout);
 
  private:
   struct Sources {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "services/admin/cluster/survey/group_states.h"
+#include "services/admin/cluster/sampling/group_states.h"
 
 namespace barnabas::services::cluster {
 

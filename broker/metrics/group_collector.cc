@@ -1,4 +1,4 @@
-#include "broker/metrics/group_survey.h"
+#include "broker/metrics/group_collector.h"
 
 #include <utility>
 
@@ -26,14 +26,14 @@ std::vector<StatePartition> state_partitions(const controller::MetadataImage& im
   return out;
 }
 
-void add_assigned_topics(GroupSurvey::Group& group, const groups::GroupDescription& described) {
+void add_assigned_topics(GroupCollector::Group& group, const groups::GroupDescription& described) {
   if (described.protocol_type != "consumer") return;
   for (const groups::DescribedMember& member : described.members)
     for (const TopicPartition& partition : client::assigned_partitions(member.assignment))
       group.topics[partition.topic];
 }
 
-void add_assigned_topics(GroupSurvey::Group& group, const groups::streams::Description& described) {
+void add_assigned_topics(GroupCollector::Group& group, const groups::streams::Description& described) {
   if (described.members.empty()) return;
   for (const groups::streams::DescribedSubtopology& part : described.subtopologies) {
     for (const std::string& topic : part.source_topics) group.topics[topic];
@@ -43,15 +43,15 @@ void add_assigned_topics(GroupSurvey::Group& group, const groups::streams::Descr
 
 // Of a consumer group or a share group.
 template <class Description>
-void add_assigned_topics(GroupSurvey::Group& group, const Description& described) {
+void add_assigned_topics(GroupCollector::Group& group, const Description& described) {
   for (const groups::DescribedSubscriber& member : described.members)
     for (const groups::DescribedTopic& topic : member.assignment) group.topics[topic.name];
 }
 
 }  // namespace
 
-void GroupSurvey::ask(groups::GroupCoordinator& coordinator, share::Persister& share_states,
-                      const MetadataCache& metadata) {
+void GroupCollector::ask(groups::GroupCoordinator& coordinator, share::Persister& share_states,
+                         const MetadataCache& metadata) {
   const Sources sources{coordinator, share_states, metadata};
   coordinator.list({}, [self = shared_from_this(), sources](groups::ListReply&& reply) {
     self->arrived(0, reply.groups.size() * 2, [&](Groups& out) {
@@ -68,13 +68,13 @@ void GroupSurvey::ask(groups::GroupCoordinator& coordinator, share::Persister& s
   });
 }
 
-GroupSurvey::Groups GroupSurvey::wait(std::chrono::milliseconds patience) {
+GroupCollector::Groups GroupCollector::wait(std::chrono::milliseconds timeout) {
   ReleasableLock lock(mutex_);
-  complete_.wait_for(lock, patience, [this]() REQUIRES(mutex_) { return listed_ && missing_ == 0; });
+  complete_.wait_for(lock, timeout, [this]() REQUIRES(mutex_) { return listed_ && missing_ == 0; });
   return std::exchange(groups_, {});
 }
 
-void GroupSurvey::ask_members(const Sources& sources, const groups::GroupListing& group) {
+void GroupCollector::ask_members(const Sources& sources, const groups::GroupListing& group) {
   const auto count = [self = shared_from_this(), id = group.group_id](auto&& described) {
     self->arrived(1, 0, [&](Groups& out) {
       if (described.front().error != groups::ErrorCode::kNone) return;
@@ -93,7 +93,7 @@ void GroupSurvey::ask_members(const Sources& sources, const groups::GroupListing
   }
 }
 
-void GroupSurvey::ask_offsets(const Sources& sources, const std::string& id) {
+void GroupCollector::ask_offsets(const Sources& sources, const std::string& id) {
   groups::FetchOffsetsCommand command;
   command.group_id = id;
   sources.coordinator.fetch_offsets(std::move(command),
@@ -110,7 +110,7 @@ void GroupSurvey::ask_offsets(const Sources& sources, const std::string& id) {
                                     });
 }
 
-void GroupSurvey::ask_share_offsets(const Sources& sources, const std::string& id) {
+void GroupCollector::ask_share_offsets(const Sources& sources, const std::string& id) {
   sources.coordinator.share_partitions(
       id, [self = shared_from_this(), sources, id](groups::share::InitializedPartitions&& initialized) {
         using Summaries = std::vector<share::StateSummary>;
@@ -142,7 +142,7 @@ void GroupSurvey::ask_share_offsets(const Sources& sources, const std::string& i
 }
 
 template <class Put>
-void GroupSurvey::arrived(std::size_t answers, std::size_t further, Put put) {
+void GroupCollector::arrived(std::size_t answers, std::size_t further, Put put) {
   const MutexLock lock(mutex_);
   put(groups_);
   listed_ = true;

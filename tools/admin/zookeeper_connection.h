@@ -11,17 +11,17 @@
 
 namespace barnabas::tools {
 
-class ZooKeeperSession {
+class ZooKeeperConnection {
  public:
   // `servers` is as in zookeeper.connect. Waits for up to 30 s, or 2 s for localhost; null without an answer.
   // `settings` are those of client/zookeeper/access.h. Throws Failure if they are invalid.
-  static std::unique_ptr<ZooKeeperSession> open(const std::string& servers, const Properties& settings);
+  static std::unique_ptr<ZooKeeperConnection> open(const std::string& servers, const Properties& settings);
   // The same without waiting. Requests fail until there is a connection.
-  static std::unique_ptr<ZooKeeperSession> begin(const std::string& servers, const Properties& settings);
+  static std::unique_ptr<ZooKeeperConnection> begin(const std::string& servers, const Properties& settings);
 
-  ZooKeeperSession(client::zookeeper::Ensemble ensemble, client::zookeeper::Access access);
-  ~ZooKeeperSession();
-  ZooKeeperSession(const ZooKeeperSession&) = delete;
+  ZooKeeperConnection(client::zookeeper::Ensemble ensemble, client::zookeeper::Access access);
+  ~ZooKeeperConnection();
+  ZooKeeperConnection(const ZooKeeperConnection&) = delete;
 
   client::zookeeper::Nodes nodes() const { return client::zookeeper::Nodes(client_); }
 

@@ -1,4 +1,4 @@
-#include "node/zookeeper/stack_arbiter.h"
+#include "node/zookeeper/arbiter.h"
 
 #include <nlohmann/json.hpp>
 
@@ -39,17 +39,17 @@ ArbiterState parse_arbiter(std::string_view text) {
 
 }  // namespace
 
-void StackArbiter::use(std::shared_ptr<client::zookeeper::Client> client) {
+void ZooKeeperArbiter::use(std::shared_ptr<client::zookeeper::Client> client) {
   const MutexLock lock(finishing_);
   client_ = std::move(client);
 }
 
-void StackArbiter::finish(Done& done, std::optional<ArbiterState> state) {
+void ZooKeeperArbiter::finish(Done& done, std::optional<ArbiterState> state) {
   const MutexLock lock(finishing_);
   if (client_.load()) done(std::move(state));
 }
 
-void StackArbiter::update(const std::string& cluster_id, Rule rule, Done done) {
+void ZooKeeperArbiter::update(const std::string& cluster_id, Rule rule, Done done) {
   const auto session = client_.load();
   if (!session) return done(std::nullopt);
   const std::string path = "/barnabas/arbiter-" + cluster_id;

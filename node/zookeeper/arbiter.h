@@ -10,7 +10,7 @@
 namespace barnabas::node {
 
 // Keeps the state as JSON in /barnabas/arbiter-CLUSTER_ID. Any thread; must outlive the client's callbacks.
-class StackArbiter final : public controller::Arbiter {
+class ZooKeeperArbiter final : public controller::Arbiter {
  public:
   // Without a client, every update fails. No earlier update calls back after use(nullptr).
   void use(std::shared_ptr<client::zookeeper::Client> client);

@@ -1,4 +1,4 @@
-#include "proxy/switch/survey.h"
+#include "proxy/switch/cutover_check.h"
 
 #include <algorithm>
 #include <map>
@@ -6,8 +6,8 @@
 #include "common/strings/text.h"
 #include "proxy/cluster_security.h"
 #include "proxy/filters/rule_text.h"
+#include "proxy/switch/checked_cluster.h"
 #include "proxy/switch/comparison.h"
-#include "proxy/switch/surveyed_cluster.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -41,19 +41,19 @@ bool is_within_tenants(const FilterSettings& filters, std::string_view name) {
   return (has_default && name.starts_with(filters.prefix)) || std::ranges::any_of(filters.tenants, covers);
 }
 
-class Surveyor {
+class CutoverChecker {
  public:
-  Surveyor(const ClusterSettings& running, SurveyedCluster& source, SurveyedCluster& target,
-           Comparison& comparison, Survey& survey)
-      : running_(running), source_(source), target_(target), comparison_(comparison), survey_(survey) {}
+  CutoverChecker(const ClusterSettings& running, CheckedCluster& source, CheckedCluster& target,
+                 Comparison& comparison, CutoverCheck& cutover_check)
+      : running_(running), source_(source), target_(target), comparison_(comparison), check_(cutover_check) {}
 
   bool read_topics() {
     const auto wanted = [this](const std::string& name) {
       if (!is_wanted(name) && is_within_tenants(running_.filters, name))
-        survey_.ignored_topics.push_back(name);
+        check_.ignored_topics.push_back(name);
       if (name == "heartbeats" && is_within_tenants(running_.filters, name) &&
           !is_among(running_.unmirrored_topics, name))
-        survey_.warn("The topic heartbeats is not compared, because MirrorMaker uses this name for itself.");
+        check_.warn("The topic heartbeats is not compared, because MirrorMaker uses this name for itself.");
       return is_wanted(name);
     };
     return check(source_.read_topics(wanted), "the current cluster") &&
@@ -62,9 +62,9 @@ class Surveyor {
   }
 
   // `view` is the source with a login from upstream_identities.
-  void find_hidden(SurveyedCluster& view, const std::string& principal) {
+  void find_hidden(CheckedCluster& view, const std::string& principal) {
     const auto object = [&](std::string_view kind, const std::string& name) {
-      survey_.object(
+      check_.object(
           concat("The proxy's own login does not see the ", kind, name, ", which ", principal, " sees."));
     };
     const auto is_hidden = [this](const std::string& name) { return is_wanted(name) && !is_in_source(name); };
@@ -85,9 +85,9 @@ class Surveyor {
     // In this order, each copy has its original before the source's end.
     if (!check(target_.read_logs(), "the target") || !check(source_.read_logs(), "the current cluster"))
       return;
-    if (source_.topics.empty()) survey_.object("The proxy's own login sees no topic to compare.");
+    if (source_.topics.empty()) check_.object("The proxy's own login sees no topic to compare.");
     for (const auto& [partition, error] : source_.unreadable)
-      survey_.object(concat("Cannot read ", partition, ": ", error, "."));
+      check_.object(concat("Cannot read ", partition, ": ", error, "."));
     comparison_.advance(source_, target_, kComparisonTime);
     find_retained();
     for (const client::Topic& topic : source_.topics) compare_topic(topic);
@@ -104,12 +104,12 @@ class Surveyor {
     }
     for (const client::Topic& topic : target_.topics) compare_retention(topic.name);
     renew_time();
-    survey_.is_complete = true;
-    if (copy == CommitCopy::kNever || (copy == CommitCopy::kWithoutObstacles && survey_.obstacle_count > 0))
+    check_.is_complete = true;
+    if (copy == CommitCopy::kNever || (copy == CommitCopy::kWithoutObstacles && check_.obstacle_count > 0))
       return;
     for (const auto& [group, offsets] : commits_) {
       if (const auto done = target_.commit(group, offsets); !done)
-        survey_.object(
+        check_.object(
             concat("Cannot write the commits of group ", group.id, " to the target: ", done.error(), "."));
     }
   }
@@ -129,7 +129,7 @@ class Surveyor {
 
   template <class T>
   bool check(const Result<T, client::Error>& outcome, std::string_view what) {
-    if (!outcome) survey_.object(concat("Cannot read ", what, ": ", outcome.error(), "."));
+    if (!outcome) check_.object(concat("Cannot read ", what, ": ", outcome.error(), "."));
     return outcome.has_value();
   }
 
@@ -144,7 +144,7 @@ class Surveyor {
 
   // How clients see this topic of the source.
   MovedTopic shown(const client::Topic& topic) const {
-    if (const auto& earlier = running_.course.translation) {
+    if (const auto& earlier = running_.switch_state.translation) {
       const auto found = std::ranges::lower_bound(earlier->topics, topic.name, {}, &MovedTopic::name);
       if (found != earlier->topics.end() && found->name == topic.name &&
           (found->id == topic.id || found->id.is_zero()))
@@ -154,14 +154,14 @@ class Surveyor {
   }
 
   void compare_topic(const client::Topic& topic) {
-    survey_.partitions += topic.partitions.size();
+    check_.partitions += topic.partitions.size();
     const auto copy = std::ranges::lower_bound(target_.topics, topic.name, {}, &client::Topic::name);
     if (copy == target_.topics.end() || copy->name != topic.name)
-      return survey_.object(concat("The target has no topic ", topic.name, "."));
+      return check_.object(concat("The target has no topic ", topic.name, "."));
     if (copy->partitions.size() > topic.partitions.size())
-      survey_.object(
+      check_.object(
           concat("The topic ", topic.name, " has more partitions in the target, so keys would move."));
-    MovedTopic& moved = survey_.translation.topics.emplace_back(shown(topic));
+    MovedTopic& moved = check_.translation.topics.emplace_back(shown(topic));
     moved.id = copy->id;
     if (moved.shown_id.is_zero()) moved.shown_id = moved.id;
     moved.partitions.resize(topic.partitions.size());
@@ -172,27 +172,27 @@ class Surveyor {
       const std::int64_t earlier_shift = earlier.shift;
       const auto log = target_.logs.find(partition);
       if (log == target_.logs.end())
-        survey_.object(concat(partition, " is missing or cannot be read in the target."));
+        check_.object(concat(partition, " is missing or cannot be read in the target."));
       if (log == target_.logs.end() || !source_.logs.contains(partition)) continue;
       Match& match = matches_[partition] = compare_partition(partition);
       match.shift =
           std::max(match.shift, -log->second.first - earlier_shift);  // no record gets a negative offset
       place = {earlier_shift + match.shift, log->second.first, log->second.end};
       place.source_first = earlier.lowest_position(source_.logs.at(partition).first);
-      if (match.is_ready) ++survey_.partitions_ready;
+      if (match.is_ready) ++check_.partitions_ready;
     }
   }
 
   void compare_retention(const std::string& topic) {
-    const SurveyedCluster::Retention &from = source_.retention.at(topic), &to = target_.retention.at(topic);
+    const CheckedCluster::Retention &from = source_.retention.at(topic), &to = target_.retention.at(topic);
     if (!from.is_known || !to.is_known)
-      survey_.warn(
+      check_.warn(
           concat("Cannot read the settings of the topic ", topic, from.is_known ? " in the target." : "."));
     else if (from.compacts != to.compacts || from.deletes != to.deletes)
-      survey_.warn(concat("The topic ", topic, " has another cleanup.policy in the target."));
+      check_.warn(concat("The topic ", topic, " has another cleanup.policy in the target."));
     else if (to.deletes && (to.ms < from.ms || to.bytes < from.bytes))
-      survey_.warn(concat("The topic ", topic, " has a lower retention.", to.ms < from.ms ? "ms" : "bytes",
-                          " in the target."));
+      check_.warn(concat("The topic ", topic, " has a lower retention.", to.ms < from.ms ? "ms" : "bytes",
+                         " in the target."));
   }
 
   void find_retained() {
@@ -206,9 +206,9 @@ class Surveyor {
 
   // Whether the source's own settings let it delete the records before `end`.
   bool may_expire(const TopicPartition& partition, std::int64_t end) const {
-    const SurveyedCluster::Retention &from = source_.retention.at(partition.topic),
-                                     &to = target_.retention.at(partition.topic);
-    const SurveyedCluster::Log& log = source_.logs.at(partition);
+    const CheckedCluster::Retention &from = source_.retention.at(partition.topic),
+                                    &to = target_.retention.at(partition.topic);
+    const CheckedCluster::Log& log = source_.logs.at(partition);
     // With a lower retention.ms in the target, or with most records gone, the size need not be the cause.
     if (from.deletes && from.bytes != INT64_MAX && to.bytes == from.bytes && to.ms >= from.ms &&
         end - log.first <= log.end - end)
@@ -218,14 +218,14 @@ class Surveyor {
 
   // Names at most one obstacle.
   void judge(const TopicPartition& partition, ComparedPartition& compared) {
-    const SurveyedCluster::Log &from = source_.logs.at(partition), &to = target_.logs.at(partition);
+    const CheckedCluster::Log &from = source_.logs.at(partition), &to = target_.logs.at(partition);
     const LogMatcher& matcher = compared.matcher;
-    const auto refuse = [&](const auto&... why) { survey_.object(concat(partition, why...)); };
+    const auto refuse = [&](const auto&... why) { check_.object(concat(partition, why...)); };
     const auto differ = [&](const auto&... why) {
       compared.differs = true;
       refuse(" differs", why...);
     };
-    const auto defer = [&](const auto&... why) { survey_.object_for_now(concat(partition, why...)); };
+    const auto defer = [&](const auto&... why) { check_.object_for_now(concat(partition, why...)); };
     const std::int64_t next = compared.source.next;
     if (!compared.error.empty()) return refuse(" cannot be compared: ", compared.error, ".");
     if (!compared.is_finished) return refuse(" is compared up to offset ", next, " of ", from.end, ".");
@@ -254,12 +254,12 @@ class Surveyor {
   }
 
   Match compare_partition(const TopicPartition& partition) {
-    const SurveyedCluster::Log &from = source_.logs.at(partition), &to = target_.logs.at(partition);
+    const CheckedCluster::Log &from = source_.logs.at(partition), &to = target_.logs.at(partition);
     ComparedPartition& compared = comparison_.partitions.at(partition);
     const LogMatcher& matcher = compared.matcher;
-    const std::size_t obstacles_before = survey_.obstacle_count;
-    survey_.offsets += static_cast<std::size_t>(std::max(from.end - from.first, to.end - to.first));
-    survey_.offsets_left += static_cast<std::size_t>(
+    const std::size_t obstacles_before = check_.obstacle_count;
+    check_.offsets += static_cast<std::size_t>(std::max(from.end - from.first, to.end - to.first));
+    check_.offsets_left += static_cast<std::size_t>(
         std::max<std::int64_t>({from.end - compared.source.next, to.end - compared.target.next, 0}));
     judge(partition, compared);
     Match match{.expired_end = matcher.expired_end(to.first)};
@@ -268,18 +268,18 @@ class Surveyor {
       const std::string text = concat("The target has already deleted the first ", lost, " of ",
                                       from.end - from.first, " offsets of ", partition);
       if (may_expire(partition, match.expired_end))
-        survey_.warn(concat(text, "."));
+        check_.warn(concat(text, "."));
       else
-        survey_.object(concat(text, ", which the retention of the current cluster does not explain."));
+        check_.object(concat(text, ", which the retention of the current cluster does not explain."));
     }
-    match.is_ready = survey_.obstacle_count == obstacles_before;
+    match.is_ready = check_.obstacle_count == obstacles_before;
     match.is_empty = match.is_ready && matcher.least_shift(from.first) == INT64_MIN;
     if (const std::int64_t older = matcher.older_end(from.first) - to.first;
         older > 0 && from.first > 0 && (match.is_ready || matcher.has_match()))
-      survey_.warn(concat(partition, " begins with ", older,
-                          " older offsets in the target. Clients can read these deleted records."));
+      check_.warn(concat(partition, " begins with ", older,
+                         " older offsets in the target. Clients can read these deleted records."));
     if (matcher.has_dropped_keys())
-      survey_.warn(concat(partition, " has too many compacted keys to check that each has a later record."));
+      check_.warn(concat(partition, " has too many compacted keys to check that each has a later record."));
     const std::int64_t end = match.is_ready ? to.end : std::max(to.first, matcher.place_of(from.end));
     match.shift = std::max(from.end - end, matcher.least_shift(from.first));
     return match;
@@ -287,7 +287,7 @@ class Surveyor {
 
   // The offset in the target from which a reader skips no record from `offset` on.
   std::int64_t place_of(const TopicPartition& partition, std::int64_t offset) const {
-    const SurveyedCluster::Log& log = target_.logs.at(partition);
+    const CheckedCluster::Log& log = target_.logs.at(partition);
     if (matches_.at(partition).is_empty) return log.end;
     const LogMatcher& matcher = comparison_.partitions.at(partition).matcher;
     return std::max(log.first, matcher.place_of(std::max(offset, source_.logs.at(partition).first)));
@@ -303,7 +303,7 @@ class Surveyor {
       const std::string text =
           concat("Group ", twin.id, " has a commit in ", partition, " only in the target.");
       // Members may have come through another instance, which has switched already.
-      return has_members(twin) ? survey_.warn(text) : survey_.object(text);
+      return has_members(twin) ? check_.warn(text) : check_.object(text);
     }
   }
 
@@ -319,19 +319,19 @@ class Surveyor {
       if (match->second.is_empty) {
         moved[partition].offset = target_.logs.at(partition).end;
       } else if (!std::exchange(has_warned, true)) {
-        survey_.keeps_hold = true;
-        survey_.warn(concat("Group ", group.id, " has no commit in ", partition,
-                            ". Release the writes only when it is stable in the target."));
+        check_.keeps_hold = true;
+        check_.warn(concat("Group ", group.id, " has no commit in ", partition,
+                           ". Release the writes only when it is stable in the target."));
       }
     }
   }
 
   // `twin` is the group in the target, or null. If it has members, only they can commit there.
   void compare_group(const client::GroupListing& group, const client::GroupListing* twin) {
-    const std::size_t obstacles_before = survey_.obstacle_count;
+    const std::size_t obstacles_before = check_.obstacle_count;
     const auto commits = source_.commits_of(group);
     const auto present = twin != nullptr ? target_.commits_of(*twin) : client::CommittedOffsets();
-    ++survey_.groups;
+    ++check_.groups;
     if (!check(commits, concat("group ", group.id)) ||
         !check(present, concat("group ", group.id, " in the target")))
       return;
@@ -343,11 +343,10 @@ class Surveyor {
       if (!matches_.contains(partition)) continue;
       if (committed.offset >= source_.logs.at(partition).first &&
           committed.offset < matches_.at(partition).expired_end)
-        survey_.object(
-            concat("The target lacks the next record of group ", group.id, " in ", partition, "."));
+        check_.object(concat("The target lacks the next record of group ", group.id, " in ", partition, "."));
       if (committed.offset < source_.logs.at(partition).first && !std::exchange(has_expired, true))
-        survey_.warn(concat("Group ", group.id, " has missed deleted records of ", partition,
-                            ". Its commit moves to the first record, so auto.offset.reset does not apply."));
+        check_.warn(concat("Group ", group.id, " has missed deleted records of ", partition,
+                           ". Its commit moves to the first record, so auto.offset.reset does not apply."));
       const std::int64_t offset = place_of(partition, committed.offset);
       moved[partition] = {offset, -1, committed.metadata};
       is_behind |= !present->contains(partition) || present->at(partition).offset < offset;
@@ -356,16 +355,16 @@ class Surveyor {
     if (twin != nullptr) find_stale(*twin, *present, moved);
     const bool is_taken = twin != nullptr && has_members(*twin);
     if (is_taken && is_behind)
-      survey_.object(
+      check_.object(
           concat("Group ", group.id, " has members in the target, so its commits cannot be copied."));
     if (!is_taken && !moved.empty()) commits_.emplace_back(group, std::move(moved));
-    if (is_ready && survey_.obstacle_count == obstacles_before) ++survey_.groups_ready;
+    if (is_ready && check_.obstacle_count == obstacles_before) ++check_.groups_ready;
   }
 
   const ClusterSettings& running_;
-  SurveyedCluster &source_, &target_;
+  CheckedCluster &source_, &target_;
   Comparison& comparison_;
-  Survey& survey_;
+  CutoverCheck& check_;
   std::map<TopicPartition, Match> matches_;
   std::map<TopicPartition, std::int64_t> first_retained_;
   std::vector<std::pair<client::GroupListing, client::CommittedOffsets>> commits_;
@@ -373,44 +372,45 @@ class Surveyor {
 
 }  // namespace
 
-Survey survey_target(network::IoThreads& threads, const ClusterSettings& running, const SwitchTarget& target,
-                     Comparison& comparison, CommitCopy copy) {
+CutoverCheck check_cutover(network::IoThreads& threads, const ClusterSettings& running,
+                           const SwitchTarget& target, Comparison& comparison, CommitCopy copy) {
   const MutexLock lock(comparison.mutex);
   const std::string subject = concat(running.bootstrap_servers.front(), " ", target.servers.front());
   if (std::exchange(comparison.subject, subject) != subject) comparison.partitions.clear();
   // A forced switch has no time to compare a partition again.
   if (copy == CommitCopy::kAlways)
     for (auto& [partition, compared] : comparison.partitions) compared.differs = false;
-  Survey survey;
-  survey.translation.generation = running.course.generation() + 1;
-  if (const WriteGate& gate = *running.course.gate; !gate.is_held())
-    survey.object_for_now(gate.is_closed() ? "Some writes have no answer yet." : "Writes are not held.");
+  CutoverCheck cutover_check;
+  cutover_check.translation.generation = running.switch_state.generation() + 1;
+  if (const WriteGate& gate = *running.switch_state.gate; !gate.is_held())
+    cutover_check.object_for_now(gate.is_closed() ? "Some writes have no answer yet."
+                                                  : "Writes are not held.");
   const auto here = read_upstream_security(running),
              there = read_upstream_security(leading_to(running, target));
   if (!here || !there) {
-    survey.object(here ? there.error() : here.error());
-    return survey;
+    cutover_check.object(here ? there.error() : here.error());
+    return cutover_check;
   }
   const std::string id = "barnabas-proxy-switch";
-  SurveyedCluster from(threads,
-                       {.bootstrap_servers = running.bootstrap_servers, .client_id = id, .security = *here});
-  SurveyedCluster to(threads, {.bootstrap_servers = target.servers, .client_id = id, .security = *there});
-  Surveyor surveyor(running, from, to, comparison, survey);
-  if (!surveyor.read_topics()) return survey;
+  CheckedCluster from(threads,
+                      {.bootstrap_servers = running.bootstrap_servers, .client_id = id, .security = *here});
+  CheckedCluster to(threads, {.bootstrap_servers = target.servers, .client_id = id, .security = *there});
+  CutoverChecker checker(running, from, to, comparison, cutover_check);
+  if (!checker.read_topics()) return cutover_check;
   ClusterSettings as_user = running;
   for (const IdentityRule& rule : running.upstream_identities) {
     as_user.upstream_security = rule.file;
     const auto login = read_upstream_security(as_user);
     if (!login) {
-      survey.object(login.error());
+      cutover_check.object(login.error());
       continue;
     }
-    SurveyedCluster view(
+    CheckedCluster view(
         threads, {.bootstrap_servers = running.bootstrap_servers, .client_id = id, .security = *login});
-    surveyor.find_hidden(view, rule.principal);
+    checker.find_hidden(view, rule.principal);
   }
-  surveyor.run(copy);
-  return survey;
+  checker.run(copy);
+  return cutover_check;
 }
 
 }  // namespace barnabas::proxy

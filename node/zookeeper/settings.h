@@ -13,7 +13,7 @@
 
 namespace barnabas::node {
 
-struct StackSettings {
+struct ZooKeeperSettings {
   client::zookeeper::Ensemble ensemble;
   client::zookeeper::Access access = {};
   std::chrono::milliseconds session_timeout{18'000};
@@ -37,6 +37,6 @@ bool has_kraft_settings(const broker::ConfigTexts& texts);
 // Reads zookeeper.connect and the settings beside it, and removes them from `texts`. Returns nullopt, and
 // changes nothing, without zookeeper.connect or with has_kraft_settings(). The error is Kafka's
 // message about an invalid value.
-Result<std::optional<StackSettings>, std::string> take_stack_settings(broker::ConfigTexts& texts);
+Result<std::optional<ZooKeeperSettings>, std::string> take_zookeeper_settings(broker::ConfigTexts& texts);
 
 }  // namespace barnabas::node

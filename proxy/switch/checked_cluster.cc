@@ -1,4 +1,4 @@
-#include "proxy/switch/surveyed_cluster.h"
+#include "proxy/switch/checked_cluster.h"
 
 #include <algorithm>
 #include <utility>
@@ -13,14 +13,14 @@
 namespace barnabas::proxy {
 namespace {
 
-constexpr std::chrono::seconds kSurveyTime(25), kFirstAnswerTime(5);
+constexpr std::chrono::seconds kCutoverCheckTimeout(25), kFirstAnswerTime(5);
 
 bool is_share_group(const client::GroupListing& group) {
   return lower_case(group.type) == "share";
 }
 
-SurveyedCluster::Retention retention_in(const std::vector<client::ConfigEntry>& entries) {
-  SurveyedCluster::Retention found;
+CheckedCluster::Retention retention_in(const std::vector<client::ConfigEntry>& entries) {
+  CheckedCluster::Retention found;
   for (const client::ConfigEntry& entry : entries) {
     const std::string value(entry.value.value_or(""));
     if (entry.name == "cleanup.policy") {
@@ -39,23 +39,23 @@ SurveyedCluster::Retention retention_in(const std::vector<client::ConfigEntry>& 
 
 }  // namespace
 
-SurveyedCluster::SurveyedCluster(network::IoThreads& threads, client::ClusterOptions options)
+CheckedCluster::CheckedCluster(network::IoThreads& threads, client::ClusterOptions options)
     : cluster_(threads, threads.shared_loop(0), std::move(options)) {
   renew_time();
 }
 
-void SurveyedCluster::renew_time() {
-  requester_.emplace(cluster_, kSurveyTime);
+void CheckedCluster::renew_time() {
+  requester_.emplace(cluster_, kCutoverCheckTimeout);
 }
 
 template <class T>
-auto SurveyedCluster::call_patiently(client::AdminCall<T> call) -> Outcome<T> {
+auto CheckedCluster::call_with_retries(client::AdminCall<T> call) -> Outcome<T> {
   const client::Admin admin(cluster_, {.total = requester_->time_left(), .goes_on = [] { return true; }});
   return requester_->begin<T>([&](client::Callback<T> done) { admin.run(std::move(call), std::move(done)); })
       .get();
 }
 
-auto SurveyedCluster::read_topics(FunctionRef<bool(const std::string&)> wanted) -> Outcome<void> {
+auto CheckedCluster::read_topics(FunctionRef<bool(const std::string&)> wanted) -> Outcome<void> {
   auto all = requester_->within(kFirstAnswerTime).call(client::find_topics(std::nullopt));
   if (!all) return unexpected(all.error());
   for (client::Topic& topic : *all)
@@ -63,7 +63,7 @@ auto SurveyedCluster::read_topics(FunctionRef<bool(const std::string&)> wanted) 
   return {};
 }
 
-auto SurveyedCluster::read_logs() -> Outcome<void> {
+auto CheckedCluster::read_logs() -> Outcome<void> {
   client::Leaders leaders;
   for (const client::Topic& topic : topics) {
     if (topic.error != protocol::ErrorCode::kNone)
@@ -89,7 +89,7 @@ auto SurveyedCluster::read_logs() -> Outcome<void> {
   return {};
 }
 
-auto SurveyedCluster::read_retention() -> Outcome<void> {
+auto CheckedCluster::read_retention() -> Outcome<void> {
   if (topics.empty()) return {};
   std::vector<client::ConfigResource> resources;
   for (const client::Topic& topic : topics) {
@@ -105,7 +105,7 @@ auto SurveyedCluster::read_retention() -> Outcome<void> {
   return {};
 }
 
-std::map<TopicPartition, std::int64_t> SurveyedCluster::first_retained(
+std::map<TopicPartition, std::int64_t> CheckedCluster::first_retained(
     const std::vector<TopicPartition>& partitions) {
   const std::int64_t now = SystemClock().wall_ms();
   std::map<std::int64_t, client::Leaders> by_time;
@@ -122,20 +122,20 @@ std::map<TopicPartition, std::int64_t> SurveyedCluster::first_retained(
   return offsets;
 }
 
-auto SurveyedCluster::groups() -> Outcome<std::vector<client::GroupListing>> {
+auto CheckedCluster::groups() -> Outcome<std::vector<client::GroupListing>> {
   const auto brokers = requester_->call(client::find_brokers());
   if (!brokers) return unexpected(brokers.error());
-  return call_patiently(client::list_groups(brokers->nodes));
+  return call_with_retries(client::list_groups(brokers->nodes));
 }
 
-auto SurveyedCluster::assigned_to(const client::GroupListing& group) -> Outcome<std::vector<TopicPartition>> {
+auto CheckedCluster::assigned_to(const client::GroupListing& group) -> Outcome<std::vector<TopicPartition>> {
   std::vector<TopicPartition> partitions;
   const std::string type = lower_case(group.type);
   if (type == "streams") return partitions;
   auto* describe = type == "consumer" ? client::describe_consumer_groups : client::describe_classic_groups;
   if (is_share_group(group)) describe = client::describe_share_groups;
   const auto described =
-      call_patiently(describe(client::Coordinator::at(group.coordinator, group.id), {group.id}));
+      call_with_retries(describe(client::Coordinator::at(group.coordinator, group.id), {group.id}));
   if (!described) return unexpected(described.error());
   for (const auto& one : *described) {
     if (!one) return unexpected(one.error());
@@ -145,10 +145,10 @@ auto SurveyedCluster::assigned_to(const client::GroupListing& group) -> Outcome<
   return partitions;
 }
 
-auto SurveyedCluster::commits_of(const client::GroupListing& group) -> Outcome<client::CommittedOffsets> {
+auto CheckedCluster::commits_of(const client::GroupListing& group) -> Outcome<client::CommittedOffsets> {
   const auto coordinator = client::Coordinator::at(group.coordinator, group.id);
-  if (!is_share_group(group)) return call_patiently(client::fetch_offsets(coordinator));
-  const auto described = call_patiently(client::describe_share_offsets(coordinator, {group.id}));
+  if (!is_share_group(group)) return call_with_retries(client::fetch_offsets(coordinator));
+  const auto described = call_with_retries(client::describe_share_offsets(coordinator, {group.id}));
   if (!described) return unexpected(described.error());
   client::CommittedOffsets offsets;
   for (const auto& [id, partitions] : *described) {
@@ -161,12 +161,12 @@ auto SurveyedCluster::commits_of(const client::GroupListing& group) -> Outcome<c
   return offsets;
 }
 
-auto SurveyedCluster::commit(const client::GroupListing& group, const client::CommittedOffsets& offsets)
+auto CheckedCluster::commit(const client::GroupListing& group, const client::CommittedOffsets& offsets)
     -> Outcome<void> {
-  if (!is_share_group(group)) return call_patiently(client::commit_offsets({group.id}, offsets));
+  if (!is_share_group(group)) return call_with_retries(client::commit_offsets({group.id}, offsets));
   std::map<TopicPartition, std::int64_t> starts;
   for (const auto& [partition, committed] : offsets) starts[partition] = committed.offset;
-  const auto outcomes = call_patiently(client::alter_share_offsets({group.id}, starts));
+  const auto outcomes = call_with_retries(client::alter_share_offsets({group.id}, starts));
   if (!outcomes) return unexpected(outcomes.error());
   for (const auto& [partition, outcome] : *outcomes)
     if (!outcome) return outcome;

@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "services/admin/cluster/survey/history.h"
+#include "services/admin/cluster/sampling/history.h"
 
 namespace barnabas::services::cluster {
 

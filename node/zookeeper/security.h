@@ -26,9 +26,9 @@ class Node;
 // The active controller writes the changes. Nodes may need them before there is one, to admit each other, and
 // a controller of an earlier version writes none. So each node also applies what its metadata lacks, from its
 // start until nothing is lacking. One thread calls the methods in their order, except find_user().
-class StackSecurity {
+class ZooKeeperSecurity {
  public:
-  ~StackSecurity() { stop(); }
+  ~ZooKeeperSecurity() { stop(); }
 
   // Begins to read ZooKeeper, and the copy of its ACLs that earlier versions have kept. `nodes` is null
   // without zookeeper.connect, and otherwise exists until stop(). Returns false if there is nothing to read.

@@ -35,14 +35,14 @@ struct MovedTopic {
 
 struct Translation {
   // Each generation has its own range of leader epochs, which have 31 bits.
-  static constexpr std::int32_t kGenerationsMax = 2000, kEpochsOfGeneration = 1'000'000;
+  static constexpr std::int32_t kMaxGenerations = 2000, kEpochsOfGeneration = 1'000'000;
 
   std::int32_t generation = 1;          // the number of switches
   std::vector<MovedTopic> topics = {};  // sorted by name
 };
 
 // Copies share the gate.
-struct Course {
+struct SwitchState {
   std::shared_ptr<WriteGate> gate = {};                 // null: the cluster takes no part in switches
   std::shared_ptr<const Translation> translation = {};  // null before the first switch
   std::vector<Address> servers = {};                    // of the upstream; they identify its target
@@ -50,7 +50,7 @@ struct Course {
   std::int32_t generation() const { return translation ? translation->generation : 0; }
   // Whether the state file must have it.
   bool is_lasting() const { return translation || (gate && gate->is_closed()); }
-  bool operator==(const Course&) const = default;
+  bool operator==(const SwitchState&) const = default;
 };
 
 }  // namespace barnabas::proxy

@@ -1,4 +1,4 @@
-#include "services/admin/cluster/survey/observations.h"
+#include "services/admin/cluster/sampling/observations.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "services/admin/cluster/survey/watch.h"
+#include "services/admin/cluster/sampling/watch.h"
 
 #include <algorithm>
 
@@ -6,8 +6,8 @@
 #include "services/admin/cluster/backlogs.h"
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/offsets.h"
-#include "services/admin/cluster/survey/disks.h"
-#include "services/admin/cluster/survey/observations.h"
+#include "services/admin/cluster/sampling/disks.h"
+#include "services/admin/cluster/sampling/observations.h"
 #include "services/admin/cluster/topics.h"
 
 namespace barnabas::services::cluster {
@@ -72,7 +72,7 @@ void Watch::look() {
   std::uint64_t round = 0;
   {
     const MutexLock lock(mutex_);
-    wanted_until_ = std::chrono::steady_clock::now() + interval() * History::kPointsMax;
+    wanted_until_ = std::chrono::steady_clock::now() + interval() * History::kMaxPoints;
     if (std::exchange(is_sampling_, true)) return;
     round = ++round_;
   }

@@ -1,4 +1,4 @@
-#include "services/admin/cluster/survey/progress.h"
+#include "services/admin/cluster/sampling/progress.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,7 +7,7 @@ namespace barnabas::services::cluster {
 namespace {
 
 constexpr std::int64_t kBacklogSamples = 6;
-constexpr std::size_t kLagPointsMax = 120, kDoubtfulMax = 1000;
+constexpr std::size_t kMaxLagPoints = 120, kMaxDoubtful = 1000;
 
 struct ProgressStep {
   bool has_moved = false, is_behind = false;
@@ -73,9 +73,9 @@ std::map<TopicPartition, std::size_t> follow_occupation(GroupProgress& kept, con
 
 void add_lag_point(std::vector<LagPoint>& points, LagPoint point) {
   if (!points.empty()) point.read += points.back().read;
-  if (points.size() == kLagPointsMax) {
-    for (std::size_t at = 1; at < kLagPointsMax / 2; ++at) points[at] = points[2 * at];
-    points.resize(kLagPointsMax / 2);
+  if (points.size() == kMaxLagPoints) {
+    for (std::size_t at = 1; at < kMaxLagPoints / 2; ++at) points[at] = points[2 * at];
+    points.resize(kMaxLagPoints / 2);
   }
   points.push_back(point);
 }
@@ -134,7 +134,7 @@ std::vector<TopicPartition> doubtful_partitions(const Progress& progress) {
     for (const auto& [partition, own] : group.partitions) {
       const bool rests = own.waiting_ms != 0 && own.waiting_ms < progress.time_ms;
       if ((rests || own.deleted() > 0) && group.topics.contains(partition.topic) &&
-          found.size() < kDoubtfulMax)
+          found.size() < kMaxDoubtful)
         found.insert(partition);
     }
   }

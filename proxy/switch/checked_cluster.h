@@ -19,7 +19,7 @@
 namespace barnabas::proxy {
 
 // Has its own connections, and one time limit for all calls. They block. For one thread.
-class SurveyedCluster {
+class CheckedCluster {
  public:
   template <class T>
   using Outcome = Result<T, client::Error>;
@@ -39,7 +39,7 @@ class SurveyedCluster {
     std::int64_t tombstone_ms = 0;
   };
 
-  SurveyedCluster(network::IoThreads& threads, client::ClusterOptions options);
+  CheckedCluster(network::IoThreads& threads, client::ClusterOptions options);
 
   // Starts the time limit again.
   void renew_time();
@@ -69,7 +69,7 @@ class SurveyedCluster {
  private:
   // Repeats the call while coordinators load.
   template <class T>
-  Outcome<T> call_patiently(client::AdminCall<T> call);
+  Outcome<T> call_with_retries(client::AdminCall<T> call);
 
   client::Cluster cluster_;
   std::optional<client::Requester> requester_;

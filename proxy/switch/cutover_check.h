@@ -9,29 +9,29 @@
 
 #include "network/io_threads.h"
 #include "proxy/settings.h"
-#include "proxy/switch/course.h"
+#include "proxy/switch/switch_state.h"
 
 namespace barnabas::proxy {
 
 struct Comparison;
 
-struct Survey {
-  static constexpr std::size_t kListedMax = 100, kFewOffsets = 100'000;
+struct CutoverCheck {
+  static constexpr std::size_t kMaxListed = 100, kFewOffsets = 100'000;
 
   // These are listed before those of object_for_now().
   void object(std::string sentence) {
     const std::size_t place = obstacle_count++ - passing_count;
-    if (place >= kListedMax) return;
+    if (place >= kMaxListed) return;
     obstacles.insert(obstacles.begin() + static_cast<std::ptrdiff_t>(place), std::move(sentence));
-    if (obstacles.size() > kListedMax) obstacles.pop_back();
+    if (obstacles.size() > kMaxListed) obstacles.pop_back();
   }
   // For an obstacle that a hold ends.
   void object_for_now(std::string sentence) {
     ++passing_count;
-    if (++obstacle_count <= kListedMax) obstacles.push_back(std::move(sentence));
+    if (++obstacle_count <= kMaxListed) obstacles.push_back(std::move(sentence));
   }
   void warn(std::string sentence) {
-    if (warnings.size() < kListedMax) warnings.push_back(std::move(sentence));
+    if (warnings.size() < kMaxListed) warnings.push_back(std::move(sentence));
   }
   bool is_nearly_ready() const { return obstacle_count == passing_count && offsets_left <= kFewOffsets; }
 
@@ -51,7 +51,7 @@ enum class CommitCopy : std::uint8_t { kNever, kWithoutObstacles, kAlways };
 
 // `running` are the settings of the VirtualCluster, which has a gate. `copy` says when the groups' commits
 // are written to the target. Advances `comparison` for 5 s; slow clusters make it block for longer.
-Survey survey_target(network::IoThreads& threads, const ClusterSettings& running, const SwitchTarget& target,
-                     Comparison& comparison, CommitCopy copy);
+CutoverCheck check_cutover(network::IoThreads& threads, const ClusterSettings& running,
+                           const SwitchTarget& target, Comparison& comparison, CommitCopy copy);
 
 }  // namespace barnabas::proxy

@@ -64,10 +64,10 @@ struct FoundTopic {
 };
 
 // Belongs to its client's thread, except that a lookup sets its results and `is_waiting`.
-class Passage : public std::enable_shared_from_this<Passage> {
+class FilterContext : public std::enable_shared_from_this<FilterContext> {
  public:
-  Passage(std::shared_ptr<Client> from, Audit& audit, protocol::ApiKey key, std::int16_t in_version,
-          std::size_t bytes);
+  FilterContext(std::shared_ptr<Client> from, Audit& audit, protocol::ApiKey key, std::int16_t in_version,
+                std::size_t bytes);
 
   std::string_view api_name() const;
   // Empty unless the client is a tenant.
@@ -114,7 +114,7 @@ class Passage : public std::enable_shared_from_this<Passage> {
  private:
   friend class FilterChain;
   // The answer to an item may be fifty times as long as the item.
-  static constexpr std::size_t kRefusedItemsMax = 100'000;
+  static constexpr std::size_t kMaxRefusedItems = 100'000;
 
   bool is_enforced(const Refusal& why) const;
   // Counts the items within `refused`. Beyond the limit, asks to close the connection and returns false.

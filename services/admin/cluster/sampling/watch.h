@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "common/mutex.h"
-#include "services/admin/cluster/survey/history.h"
+#include "services/admin/cluster/sampling/history.h"
 #include "services/admin/service.h"
 
 namespace barnabas::services::cluster {

@@ -1,4 +1,4 @@
-#include "services/admin/cluster/survey/history.h"
+#include "services/admin/cluster/sampling/history.h"
 
 #include <algorithm>
 #include <numeric>
@@ -9,12 +9,12 @@ namespace {
 
 using Counts = std::map<std::string_view, std::optional<std::int64_t>>;
 
-constexpr std::size_t kDiskSamples = 60, kMemberEventsMax = 1000;
+constexpr std::size_t kDiskSamples = 60, kMaxMemberEvents = 1000;
 
 // Five times the mean of the other partitions, and a quarter of the topic.
 bool is_hot(const std::vector<std::int64_t>& written, std::size_t partition, std::int64_t sum) {
-  constexpr std::int64_t kLeastOffsets = 100;
-  if (partition >= written.size() || written.size() < 2 || sum < kLeastOffsets) return false;
+  constexpr std::int64_t kMinOffsets = 100;
+  if (partition >= written.size() || written.size() < 2 || sum < kMinOffsets) return false;
   const std::int64_t own = written[partition];
   return own >= sum / 4 && own / 5 >= (sum - own) / (std::ssize(written) - 1);
 }
@@ -48,8 +48,8 @@ History::Figure::Figure(const Counts& counts, std::int64_t span_ms) : sum_(0), s
     if (count != 0) largest_.emplace_back(std::hash<std::string_view>()(name), count);
   }
   std::ranges::sort(largest_, std::greater(), [](const auto& entry) { return entry.second; });
-  is_complete_ = largest_.size() <= kNamesMax;
-  if (!is_complete_) largest_.resize(kNamesMax);
+  is_complete_ = largest_.size() <= kMaxNames;
+  if (!is_complete_) largest_.resize(kMaxNames);
   largest_.shrink_to_fit();
 }
 
@@ -68,7 +68,7 @@ std::optional<double> History::Figure::rate(const std::optional<std::string>& na
 }
 
 void History::add(Sample sample) {
-  if (points_.size() == kPointsMax) points_.pop_front();
+  if (points_.size() == kMaxPoints) points_.pop_front();
   Point& point = points_.emplace_back(Point{sample.time_ms});
   if (sample.topics) add_topics(std::move(*sample.topics), point);
   if (sample.groups && sample.ranges)
@@ -128,7 +128,7 @@ void History::add_groups(GroupStates groups, Point& point) {
 }
 
 void History::follow_members(const GroupStates& groups, std::int64_t time_ms) {
-  ClientEvents fresh(kMemberEventsMax);
+  ClientEvents fresh(kMaxMemberEvents);
   const auto note = [&](ClientEvent::Kind kind, const GroupStates& from, const GroupStates& without,
                         const char* reason) {
     for (const GroupState& group : from)
@@ -139,7 +139,7 @@ void History::follow_members(const GroupStates& groups, std::int64_t time_ms) {
   note(ClientEvent::Kind::kJoined, groups, groups_, "The member joined.");
   std::vector<ClientEvent>& kept = trends_.members;
   fresh.copy_to(kept);
-  if (kept.size() > kMemberEventsMax) kept.erase(kept.begin(), kept.end() - kMemberEventsMax);
+  if (kept.size() > kMaxMemberEvents) kept.erase(kept.begin(), kept.end() - kMaxMemberEvents);
 }
 
 std::vector<HistoryPoint> History::points(const std::optional<std::string>& topic,

@@ -11,15 +11,15 @@ namespace barnabas::client {
 
 // Knows the epoch of each position up to the newest one, so that a consumer can commit or return to a
 // position behind its own. Not thread-safe.
-class EpochTrail {
+class PositionEpochs {
  public:
   // Forgets the positions after this one.
   void reach(Position position) {
-    constexpr std::size_t kEpochsMax = 16;
+    constexpr std::size_t kMaxEpochs = 16;
     end_ = position.offset;
     while (!starts_.empty() && starts_.back().offset >= position.offset) starts_.pop_back();
     if (!starts_.empty() && starts_.back().epoch == position.epoch) return;
-    if (starts_.size() == kEpochsMax) starts_.erase(starts_.begin());
+    if (starts_.size() == kMaxEpochs) starts_.erase(starts_.begin());
     starts_.push_back(position);
   }
 

@@ -1,4 +1,4 @@
-#include "node/zookeeper/stack_security.h"
+#include "node/zookeeper/security.h"
 
 #include <algorithm>
 #include <future>
@@ -28,7 +28,7 @@ const Logger security_logger("apps.StackSecurity");
 constexpr std::chrono::milliseconds kTimeForSecurity{2'000};  // for a read of ZooKeeper, or for a commit
 constexpr std::chrono::seconds kAfterTooMany{10};
 constexpr std::chrono::milliseconds kBetweenAclLooks{50};
-constexpr std::size_t kMostWarnings = 100;
+constexpr std::size_t kMaxWarnings = 100;
 // The checksum and the time of the copy follow.
 constexpr std::string_view kRestoredMark = "restored by Barnabas ";
 
@@ -66,8 +66,8 @@ std::chrono::milliseconds pause_after(std::size_t requests) {
 
 }  // namespace
 
-bool StackSecurity::follow(const broker::ConfigTexts& texts, const client::zookeeper::Nodes* nodes,
-                           std::chrono::milliseconds start_timeout) {
+bool ZooKeeperSecurity::follow(const broker::ConfigTexts& texts, const client::zookeeper::Nodes* nodes,
+                               std::chrono::milliseconds start_timeout) {
   nodes_ = nodes;
   start_timeout_ = start_timeout;
   acl_settings_ = broker::acl_settings(texts).value_or(std::nullopt);
@@ -85,7 +85,7 @@ bool StackSecurity::follow(const broker::ConfigTexts& texts, const client::zooke
   return true;
 }
 
-void StackSecurity::read_again() {
+void ZooKeeperSecurity::read_again() {
   if (const auto pause = update()) {
     pause_ = *pause;
     first_answer_.reset();
@@ -93,22 +93,22 @@ void StackSecurity::read_again() {
   reader_.within(pause_);
 }
 
-void StackSecurity::attach(Node& node) {
+void ZooKeeperSecurity::attach(Node& node) {
   node.consult(pending_acls_);
   node_ = &node;
 }
 
-void StackSecurity::guard_controller() {
+void ZooKeeperSecurity::guard_controller() {
   const MutexLock lock(mutex_);
   guards_ = requires_acls();
   if (applied_) apply(applied_);
 }
 
-bool StackSecurity::requires_acls() const {
+bool ZooKeeperSecurity::requires_acls() const {
   return !copy_.empty() || (acl_settings_ && acl_settings_->allows_without_rules && !has_stand_in_);
 }
 
-Result<void, std::string> StackSecurity::settle() {
+Result<void, std::string> ZooKeeperSecurity::settle() {
   has_started_ = true;
   reader_.run_and_wait(kTimeForSecurity);
   const auto deadline = std::chrono::steady_clock::now() + start_timeout_;
@@ -139,14 +139,15 @@ Result<void, std::string> StackSecurity::settle() {
   return {};
 }
 
-std::optional<controller::ScramCredential> StackSecurity::find_user(const controller::ScramKey& key) const {
+std::optional<controller::ScramCredential> ZooKeeperSecurity::find_user(
+    const controller::ScramKey& key) const {
   const auto image = node_.load()->newest_metadata();
   const MutexLock lock(mutex_);
   return applied_ ? pending_user(*image, *applied_, key) : std::nullopt;
 }
 
 // The file has the data of each node by its path, and for a root the time of its creation.
-void StackSecurity::load_copy() {
+void ZooKeeperSecurity::load_copy() {
   const auto json = json::parse_or_null(read_file_bytes(copy_).value_or(""));
   if (!json.is_object() || !std::ranges::all_of(json, &json::Value::is_string)) return;
   auto nodes = json.get<client::zookeeper::AclNodes>();
@@ -169,7 +170,7 @@ void StackSecurity::load_copy() {
 
 // The controller has imported ZooKeeper or its own copy, which may lack ACLs of this one. After a failure,
 // the next start tries again.
-void StackSecurity::retire_copy(const controller::MetadataImage& image) {
+void ZooKeeperSecurity::retire_copy(const controller::MetadataImage& image) {
   if (!path_exists(copy_)) return;
   const auto is_taken = [&image](const std::string& name) {
     return !image.configs({controller::kNoteType, name})->empty();
@@ -185,7 +186,7 @@ void StackSecurity::retire_copy(const controller::MetadataImage& image) {
 
 // True if an earlier version has written the same or a newer copy back to this root, or if the copy has no
 // times and is younger than the root.
-bool StackSecurity::is_copy_outdated(const client::zookeeper::Node& root, std::int64_t created_ms) const {
+bool ZooKeeperSecurity::is_copy_outdated(const client::zookeeper::Node& root, std::int64_t created_ms) const {
   if (copy_mark_.empty()) return false;
   if (root.data.starts_with(kRestoredMark) &&
       (root.data.starts_with(copy_mark_) ||
@@ -194,7 +195,7 @@ bool StackSecurity::is_copy_outdated(const client::zookeeper::Node& root, std::i
   return created_ms == 0 && root.created_ms != 0 && root.created_ms <= copied_ms_;
 }
 
-std::optional<std::chrono::milliseconds> StackSecurity::update() {
+std::optional<std::chrono::milliseconds> ZooKeeperSecurity::update() {
   const bool has_started = has_started_;
   const auto image = metadata();
   controller::Controller* controller = has_started ? &node_.load()->controller() : nullptr;
@@ -225,7 +226,7 @@ std::optional<std::chrono::milliseconds> StackSecurity::update() {
 }
 
 // Logins must not wait for the ACLs, whose read can take longer than the start.
-void StackSecurity::apply_first_users() {
+void ZooKeeperSecurity::apply_first_users() {
   if (const MutexLock lock(mutex_); !applied_ || applied_->contains(kUsersRoot)) return;
   SecurityRoots roots;
   if (!read_users(*nodes_, roots)) return;
@@ -234,7 +235,7 @@ void StackSecurity::apply_first_users() {
   apply(std::make_shared<const SecurityRoots>(std::move(roots)));
 }
 
-SecurityRoots StackSecurity::read(std::optional<std::chrono::milliseconds>& pause) {
+SecurityRoots ZooKeeperSecurity::read(std::optional<std::chrono::milliseconds>& pause) {
   using enum client::zookeeper::Error::Kind;
   SecurityRoots roots;
   if (nodes_ == nullptr) return roots;
@@ -261,7 +262,7 @@ SecurityRoots StackSecurity::read(std::optional<std::chrono::milliseconds>& paus
   return roots;
 }
 
-bool StackSecurity::may_be_foreign() {
+bool ZooKeeperSecurity::may_be_foreign() {
   const auto node = nodes_->get(kFounderPath);
   if (!node)
     return client::zookeeper::has_failed(node) &&
@@ -274,7 +275,8 @@ bool StackSecurity::may_be_foreign() {
 }
 
 // Until the import, entries also count if ZooKeeper does not answer or has lost its data.
-void StackSecurity::keep_lost_entries(const controller::MetadataImage& image, SecurityRoots& roots) const {
+void ZooKeeperSecurity::keep_lost_entries(const controller::MetadataImage& image,
+                                          SecurityRoots& roots) const {
   const MutexLock lock(mutex_);
   if (!applied_) return;
   for (const auto& [path, old] : *applied_) {
@@ -289,7 +291,7 @@ void StackSecurity::keep_lost_entries(const controller::MetadataImage& image, Se
   }
 }
 
-void StackSecurity::apply(Roots roots) {
+void ZooKeeperSecurity::apply(Roots roots) {
   applied_ = std::move(roots);
   auto rules = applied_ ? pending_acls(*metadata(), *applied_) : std::vector<security::AclRule>();
   if (guards_ && requires_acls() && applied_ && !applied_->contains(client::zookeeper::acl_roots().front()) &&
@@ -298,7 +300,7 @@ void StackSecurity::apply(Roots roots) {
   pending_acls_ = rules.empty() ? nullptr : std::make_shared<const security::AclTable>(std::move(rules));
 }
 
-bool StackSecurity::carry(std::int32_t epoch, SecurityRoots& roots) {
+bool ZooKeeperSecurity::carry(std::int32_t epoch, SecurityRoots& roots) {
   controller::Controller& controller = node_.load()->controller();
   const auto image = controller.image();
   if (security_changes(*image, roots, *random_).empty()) {
@@ -339,7 +341,7 @@ bool StackSecurity::carry(std::int32_t epoch, SecurityRoots& roots) {
 
 // A write makes a restored root newer than all backups, whatever versions its folders have there. The
 // metadata must have noted `roots`. The next read repeats a failure.
-void StackSecurity::mark_restored(const SecurityRoots& roots) {
+void ZooKeeperSecurity::mark_restored(const SecurityRoots& roots) {
   for (const auto& [path, root] : roots) {
     if (root.node) marked_ms_.erase(path);  // Later backups have the noted mark, too.
     if (!root.node || !unmarked_.contains(path)) continue;
@@ -353,7 +355,7 @@ void StackSecurity::mark_restored(const SecurityRoots& roots) {
 }
 
 // Tools that know only ZooKeeper can then list and remove these ACLs. The next read repeats a failure.
-bool StackSecurity::write_back(const std::vector<security::AclRule>& lost) {
+bool ZooKeeperSecurity::write_back(const std::vector<security::AclRule>& lost) {
   if (lost.empty()) return false;
   if (const auto kafka = find_foreign_broker(*nodes_); !kafka || *kafka) return false;
   const auto deadline = std::chrono::steady_clock::now() + kTimeForSecurity;
@@ -373,7 +375,7 @@ bool StackSecurity::write_back(const std::vector<security::AclRule>& lost) {
   return true;
 }
 
-bool StackSecurity::remove_from_zookeeper(const security::AclRule& rule) {
+bool ZooKeeperSecurity::remove_from_zookeeper(const security::AclRule& rule) {
   const auto removed =
       client::zookeeper::change_acls(*nodes_, rule, [&rule](auto& rules) { erase_rule(rules, rule); });
   if (!removed && removed.error().kind == client::zookeeper::Error::Kind::kRefused)
@@ -385,19 +387,19 @@ bool StackSecurity::remove_from_zookeeper(const security::AclRule& rule) {
 }
 
 // The broker's image, which its authorizer has applied already.
-std::shared_ptr<const controller::MetadataImage> StackSecurity::metadata() const {
+std::shared_ptr<const controller::MetadataImage> ZooKeeperSecurity::metadata() const {
   const Node* node = node_;
   return node != nullptr ? node->metadata().get() : std::make_shared<const controller::MetadataImage>();
 }
 
-bool StackSecurity::knows_acls() const {
+bool ZooKeeperSecurity::knows_acls() const {
   const MutexLock lock(mutex_);
   return !applied_ || applied_->contains(client::zookeeper::acl_roots().front()) ||
          has_imported_acls(*metadata());
 }
 
-void StackSecurity::warn(const std::string& text) {
-  if (warnings_.size() < kMostWarnings && warnings_.insert(text).second) security_logger.warn(text);
+void ZooKeeperSecurity::warn(const std::string& text) {
+  if (warnings_.size() < kMaxWarnings && warnings_.insert(text).second) security_logger.warn(text);
 }
 
 }  // namespace barnabas::node

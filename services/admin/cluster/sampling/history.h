@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "common/monitoring/client_events.h"
-#include "services/admin/cluster/survey/group_states.h"
-#include "services/admin/cluster/survey/progress.h"
+#include "services/admin/cluster/sampling/group_states.h"
+#include "services/admin/cluster/sampling/progress.h"
 
 namespace barnabas::services::cluster {
 
@@ -69,9 +69,9 @@ struct Trends {
 // Without I/O and without a lock.
 class History {
  public:
-  static constexpr std::size_t kPointsMax = 360;
+  static constexpr std::size_t kMaxPoints = 360;
   // Each point has figures for this many topics and groups: those with the largest.
-  static constexpr std::size_t kNamesMax = 100;
+  static constexpr std::size_t kMaxNames = 100;
 
   void add(Sample sample);
 
