@@ -89,10 +89,10 @@ void ConnectionGroup::sweep() {
   sweeping_ = false;
   const std::int64_t now = now_ns();
   const std::vector<std::shared_ptr<GroupMember>> all(connections_.begin(), connections_.end());
+  budget()->release(0);
   // Read once for the whole sweep: closing the first connection frees memory, which similar ones would use up
   // at once.
-  budget()->release(0);
-  const bool memory_short = budget()->exhausted();
+  const bool memory_short = budget()->is_contended();
   for (const auto& connection : all) connection->check_timeouts(now, memory_short);
   loop_->slabs()->trim();
   if (trims_left_ > 0) {

@@ -3,8 +3,9 @@
 namespace barnabas::network {
 
 void MemoryBudget::release(std::int64_t bytes) {
-  used_.fetch_sub(bytes);
-  if (!has_waiters_.load() || exhausted()) return;
+  const std::int64_t before = used_.fetch_sub(bytes);
+  const bool falls_below_limit = before >= limit_ && before - bytes < limit_;
+  if (!has_waiters_.load() || (!falls_below_limit && exhausted())) return;
   std::vector<std::function<void()>> ready;
   {
     const MutexLock lock(mutex_);
@@ -14,12 +15,12 @@ void MemoryBudget::release(std::int64_t bytes) {
   for (const auto& resume : ready) resume();
 }
 
-bool MemoryBudget::wait(std::function<void()> resume) {
+bool MemoryBudget::wait(std::function<void()> resume, bool is_begun) {
   const MutexLock lock(mutex_);
   waiters_.push_back(std::move(resume));
   has_waiters_ = true;
   // Check again: a release before has_waiters_ was set did not see this waiter. Later releases do.
-  if (exhausted()) return true;
+  if (is_begun ? used_.load() >= limit_ : exhausted()) return true;
   waiters_.pop_back();
   has_waiters_ = !waiters_.empty();
   return false;

@@ -32,6 +32,8 @@ class MemoryBudget {
     return bytes >= limit_if_short_ && limit_ > 0 && (bytes >= limit_ || is_memory_short());
   }
   bool exhausted_for_begun_frames() const { return limit_ > 0 && used() >= 2 * limit_; }
+  // Whether connections that hold memory without progress are in the way of others.
+  bool is_contended() const { return exhausted() && (used() >= limit_ || has_waiters_); }
   std::int64_t used() const { return used_.load(std::memory_order_relaxed); }
   std::int64_t limit() const { return limit_; }
 
@@ -40,8 +42,8 @@ class MemoryBudget {
   void release(std::int64_t bytes);
   // Calls `resume` once the budget is no longer exhausted. The call comes on the thread that releases memory,
   // so `resume` must only post to its own thread. Returns false and drops `resume` if the budget is not
-  // exhausted.
-  bool wait(std::function<void()> resume);
+  // exhausted. A begun frame does not wait for the end of a shortage, which it may cause itself.
+  bool wait(std::function<void()> resume, bool is_begun = false);
 
  private:
   const std::int64_t limit_, limit_if_short_;

@@ -373,14 +373,15 @@ bool SocketConnection::wait_for_budget() {
                             ? budget.exhausted() && !next_is_small()
                             : input_.buffered() >= kAlwaysBytes && budget.exhausted_for_begun_frames();
   if (!is_short) return false;
-  const bool waits = budget.wait([weak = weak_from_this(), loop = group_->shared_loop()] {
+  const auto resume = [weak = weak_from_this(), loop = group_->shared_loop()] {
     loop->post([weak] {
       const auto self = weak.lock();
       if (!self) return;
       self->reading_ = Reading::kReady;
       self->pump();
     });
-  });
+  };
+  const bool waits = budget.wait(resume, /*is_begun=*/!input_.empty());
   if (waits) reading_ = Reading::kNeedsMemory;
   return waits;
 }

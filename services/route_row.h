@@ -10,6 +10,8 @@
 
 namespace barnabas::services {
 
+struct TokenOnly {};  // the traits of a service that refuses all users
+
 // Each service has its own type of function, and runs it on its own threads. `Traits` has what only that
 // service needs.
 template <class Function, class Traits = std::monostate>
@@ -30,9 +32,9 @@ struct RouteRow {
         request_schema(request),
         query(std::move(parameters)),
         traits(more) {}
-  // The same without schemas, for a service that refuses all users.
+  // The same without a right and schemas.
   RouteRow(Text verb, Text pattern, Text name, Text purpose, Function function, Query parameters = {})
-    requires std::same_as<Traits, std::monostate>
+    requires std::same_as<Traits, TokenOnly>
       : RouteRow(verb, pattern, name, purpose, {}, std::move(function), {}, {}, std::move(parameters)) {}
   // A route of another product's API, which that product describes.
   RouteRow(Text verb, Text pattern, Right needed, Function function, Traits more = {})

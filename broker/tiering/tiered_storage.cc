@@ -20,6 +20,12 @@ constexpr std::chrono::milliseconds kRoundAfterChange(100);
 // The metadata topic is briefly unavailable after its creation, and after a change of its leaders.
 constexpr int kQuietRounds = 3;
 
+std::size_t upload_threads(const TieringParts& parts) {
+  constexpr std::string_view kKey = "remote.log.manager.copier.thread.pool.size";
+  if (parts.shared.configs.layers()->is_set(kKey)) return parts.threads(kKey);
+  return std::clamp<std::size_t>(shares::kUploads.size() >> 21, 1, parts.threads(kKey));
+}
+
 }  // namespace
 
 TieredStorage::TieredStorage(SharedParts& shared, const PartitionManager& partitions,
@@ -27,8 +33,7 @@ TieredStorage::TieredStorage(SharedParts& shared, const PartitionManager& partit
     : parts_(shared, partitions, own_client),
       creator_(creator),
       copy_quota_(parts_.clock, quota_samples(*shared.configs.layers(), "remote.log.manager.copy")),
-      copiers_(
-          work::kRemoteCopies.with_threads(parts_.threads("remote.log.manager.copier.thread.pool.size"))),
+      copiers_(work::kRemoteCopies.with_threads(upload_threads(parts_))),
       starters_(
           work::kRemoteStarts.with_threads(parts_.threads("remote.log.manager.follower.thread.pool.size"))) {}
 

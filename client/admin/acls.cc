@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "client/admin/first_error.h"
+#include "protocol/messages/create_acls_request.h"
 #include "protocol/messages/create_acls_response.h"
+#include "protocol/messages/delete_acls_request.h"
 #include "protocol/messages/delete_acls_response.h"
 #include "protocol/messages/describe_acls_request.h"
 #include "protocol/messages/describe_acls_response.h"
@@ -64,7 +66,7 @@ AdminCall<std::vector<AclEntry>> describe_acls(const AclFilter& filter) {
   return admin_call<protocol::DescribeAclsResponse>("describeAcls", kAnyNode, std::move(request), read);
 }
 
-protocol::CreateAclsRequest create_acls_request(const std::vector<AclEntry>& acls) {
+AdminCall<void> create_acls(const std::vector<AclEntry>& acls) {
   protocol::CreateAclsRequest request;
   for (const AclEntry& acl : acls) {
     auto& creation = request.creations.emplace_back();
@@ -76,22 +78,14 @@ protocol::CreateAclsRequest create_acls_request(const std::vector<AclEntry>& acl
     creation.operation = acl.operation;
     creation.permission_type = acl.permission_type;
   }
-  return request;
-}
-
-AdminCall<void> create_acls(const std::vector<AclEntry>& acls) {
   return admin_call<protocol::CreateAclsResponse>(
-      "createAcls", kController, create_acls_request(acls),
+      "createAcls", kController, std::move(request),
       [](const auto& response) { return first_error_in(response.results); });
 }
 
-protocol::DeleteAclsRequest delete_acls_request(const std::vector<AclFilter>& filters) {
+AdminCall<std::vector<AclEntry>> delete_acls(const std::vector<AclFilter>& filters) {
   protocol::DeleteAclsRequest request;
   for (const AclFilter& filter : filters) put_filter(filter, request.filters.emplace_back());
-  return request;
-}
-
-AdminCall<std::vector<AclEntry>> delete_acls(const std::vector<AclFilter>& filters) {
   const auto read = [](const auto& response) -> Result<std::vector<AclEntry>, Error> {
     std::vector<AclEntry> deleted;
     for (const auto& result : response.filter_results) {
@@ -102,8 +96,7 @@ AdminCall<std::vector<AclEntry>> delete_acls(const std::vector<AclFilter>& filte
     std::ranges::sort(deleted);
     return deleted;
   };
-  return admin_call<protocol::DeleteAclsResponse>("deleteAcls", kController, delete_acls_request(filters),
-                                                  read);
+  return admin_call<protocol::DeleteAclsResponse>("deleteAcls", kController, std::move(request), read);
 }
 
 }  // namespace barnabas::client

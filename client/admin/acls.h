@@ -5,8 +5,6 @@
 
 #include "client/admin/admin.h"
 #include "protocol/acl.h"
-#include "protocol/messages/create_acls_request.h"
-#include "protocol/messages/delete_acls_request.h"
 #include "security/acl/acl_table.h"
 
 namespace barnabas::client {
@@ -26,9 +24,6 @@ AclEntry acl_of(const security::AclRule& rule);
 security::AclRule rule_of(const AclEntry& acl);
 // Matches only this entry.
 AclFilter filter_for(const AclEntry& acl);
-
-protocol::CreateAclsRequest create_acls_request(const std::vector<AclEntry>& acls);
-protocol::DeleteAclsRequest delete_acls_request(const std::vector<AclFilter>& filters);
 
 // All three fail with the first error of an entry. Returned entries are sorted.
 AdminCall<std::vector<AclEntry>> describe_acls(const AclFilter& filter);

@@ -58,7 +58,6 @@ struct KnownSchema {
 class RegistryClient {
  public:
   static constexpr std::chrono::seconds kFreshTime{1};
-  // Of texts and parsed schemas, beside the newest entry. Less in a container with little memory.
 
   explicit RegistryClient(RegistryTransport transport) : transport_(std::move(transport)) {}
 

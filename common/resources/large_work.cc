@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <ctime>
-#include <thread>
 #include <utility>
+#include <vector>
 
 #include "common/resources/allocator.h"
 #include "common/resources/memory_shares.h"
@@ -12,7 +12,11 @@ namespace barnabas {
 namespace {
 
 thread_local LargeWork* work_of_thread = nullptr;
-std::atomic<int> large_tasks_of_process = 0;
+
+// These are shared by the whole process, as its memory is.
+Mutex claims_mutex;
+Condition claim_ended;
+std::vector<const MemoryClaim*> memory_claims GUARDED_BY(claims_mutex);  // the oldest first
 
 constexpr std::uint32_t kNotesPerClock = 8;
 constexpr std::size_t kMinCountedGrowth = 4096;
@@ -31,6 +35,20 @@ std::chrono::nanoseconds thread_cpu_time() {
   timespec now{};
   ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
   return std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
+}
+
+MemoryClaim::MemoryClaim() {
+  ReleasableLock lock(claims_mutex);
+  memory_claims.push_back(this);
+  claim_ended.wait_for(lock, std::chrono::seconds(5), [this]() REQUIRES(claims_mutex) {
+    return memory_claims.front() == this || !is_memory_short(shares::kOneLargeTask.bytes());
+  });
+}
+
+MemoryClaim::~MemoryClaim() {
+  const MutexLock lock(claims_mutex);
+  std::erase(memory_claims, this);
+  claim_ended.notify_all();
 }
 
 LargeWork::Limits LargeWork::limits_of_machine() {
@@ -53,10 +71,7 @@ LargeWork::LargeWork(Turns& turns, void (*before_turn)())
 LargeWork::~LargeWork() {
   work_of_thread = outer_;
   turns_.small_bytes_ -= small_bytes_;
-  if (kind_ == Kind::kLarge) {
-    release_free_memory();  // the next task may need blocks of other sizes
-    --large_tasks_of_process;
-  }
+  if (kind_ == Kind::kLarge) release_free_memory();  // the next task may need blocks of other sizes
   end_turn();
 }
 
@@ -95,20 +110,8 @@ void LargeWork::take_turn(Kind kind) {
       lock, [&]() REQUIRES(turns_.mutex_) { return place < line.left + count || turns_.is_stopped_; });
   if (kind != Kind::kLarge) return;
   lock.unlock();
-  wait_for_memory();
+  if (before_turn_ != nullptr && !turns_.is_stopped_) claim_.emplace();
   turns_.small_bytes_ -= std::exchange(small_bytes_, 0);
-}
-
-// Each service has its own turns, but all share the memory. The wait is limited, because the other task may
-// be a route that waits for this one in the registry.
-void LargeWork::wait_for_memory() const {
-  using namespace std::chrono_literals;
-  const auto deadline = std::chrono::steady_clock::now() + 5s;
-  while (large_tasks_of_process++ > 0 && !turns_.is_stopped_ && std::chrono::steady_clock::now() < deadline &&
-         is_memory_short(shares::kOneLargeTask.bytes())) {
-    --large_tasks_of_process;
-    std::this_thread::sleep_for(5ms);
-  }
 }
 
 void LargeWork::end_turn() {

@@ -5,11 +5,21 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "common/mutex.h"
 #include "common/resources/memory_shares.h"
 
 namespace barnabas {
+
+// Each service has its own turns, but all share the memory. If a further large task would make that short,
+// its claim waits for the earlier ones. It waits at most 5 s, because they may be waiting for a cluster.
+class MemoryClaim {
+ public:
+  MemoryClaim();
+  ~MemoryClaim();
+  MemoryClaim(const MemoryClaim&) = delete;
+};
 
 // A task may take a fixed share of a container's memory, so several at once could exceed the limit. A task
 // runs freely while it is small and quick. Once it is large or slow, it waits for a turn among the tasks of
@@ -47,7 +57,8 @@ class LargeWork {
     Line lines_[2] GUARDED_BY(mutex_);  // of the slow and of the large tasks
   };
 
-  // `before_turn` runs on the task's thread, before the task asks for a turn.
+  // `before_turn` runs on the task's thread, before the task asks for a turn. With it, a large task also
+  // makes a MemoryClaim. A task that holds locks makes its own, before it takes them.
   explicit LargeWork(Turns& turns, void (*before_turn)() = nullptr);
   ~LargeWork();
   LargeWork(const LargeWork&) = delete;
@@ -62,12 +73,12 @@ class LargeWork {
 
   Kind kind_with(std::size_t bytes);
   void take_turn(Kind kind);
-  void wait_for_memory() const;
   void end_turn();
 
   Turns& turns_;
   void (*const before_turn_)();
   LargeWork* const outer_;
+  std::optional<MemoryClaim> claim_;
   Kind kind_ = Kind::kUsual;
   std::size_t small_bytes_ = 0;  // its part of the sum in `turns_`
   std::uint32_t notes_ = 0;

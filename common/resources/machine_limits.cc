@@ -1,10 +1,12 @@
 #include "common/resources/machine_limits.h"
 
+#include <fcntl.h>
 #include <sched.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <fstream>
+#include <sstream>
 #include <thread>
 #include <utility>
 
@@ -74,7 +76,9 @@ std::optional<std::int64_t> memory_limit() {
 
 std::int64_t anonymous_memory_bytes() {
   std::int64_t mapped = 0, resident = 0, of_files = 0;
-  std::ifstream("/proc/self/statm") >> mapped >> resident >> of_files;
+  static const int file = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+  char text[128] = {};
+  if (::pread(file, text, sizeof text - 1, 0) > 0) std::istringstream(text) >> mapped >> resident >> of_files;
   return (resident - of_files) * ::sysconf(_SC_PAGESIZE);
 }
 

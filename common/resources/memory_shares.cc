@@ -23,7 +23,7 @@ bool MemoryShare::is_spent(std::int64_t held_bytes) const {
 }
 
 bool is_memory_short(std::int64_t more_bytes) {
-  constexpr std::chrono::milliseconds kBetweenReleases(100);
+  constexpr std::chrono::milliseconds kBetweenReleases(250);
   static std::atomic<std::chrono::steady_clock::time_point> next_release;
   const auto limit = memory_limit();
   const auto is_short = [&] { return limit && anonymous_memory_bytes() + more_bytes > *limit / 2; };

@@ -1,4 +1,4 @@
-// How a process divides the memory of its container. docs/memory.md describes the same table.
+// How a process divides the memory of its container. docs/memory.md explains it to users.
 #pragma once
 
 #include <cstddef>
@@ -41,7 +41,7 @@ inline constexpr MemoryShare kFetchSessions{kUnlimited, 16};    // for each of t
 // Tiered storage.
 inline constexpr MemoryShare kRemoteCache{32 * kMiB, 16};
 inline constexpr MemoryShare kRemoteResponses{256 * kMiB, 4, 8};  // with the cache
-inline constexpr MemoryShare kOneUpload{2 * kMiB, 512};
+inline constexpr MemoryShare kUploads{kUnlimited, 16};            // Each takes 2 MiB.
 
 // HTTP. The first share is that of each server.
 inline constexpr MemoryShare kHttpBodies{128 * kMiB, 16};
@@ -61,7 +61,7 @@ inline constexpr MemoryShare kOneSchemaList{kUnlimited, 12};
 // The schema registry and its client.
 inline constexpr MemoryShare kRegistryState{kUnlimited, 8};
 inline constexpr MemoryShare kRegistryRequests{128 * kMiB, 16};
-inline constexpr MemoryShare kSchemaCache{128 * kMiB, 16};
+inline constexpr MemoryShare kSchemaCache{128 * kMiB, 16};  // texts and parsed schemas, beside the newest
 
 }  // namespace shares
 }  // namespace barnabas

@@ -92,8 +92,8 @@ def ends(world: World) -> Steps:
     names = {**world.names, short["TokenId"]: "short"}
     yield "describe after the deletion", described(world.alice, names, ("User:alice",))
     yield "expire in 0 ms", expire(world.alice, short, 0)
-    wait("the controller deletes the expired token", lambda: all(
-        token["TokenId"] != "short" for token in described(world.alice, names, ("User:alice",))["Tokens"]))
+    wait("the controller deletes the expired token, as it does each second", lambda: all(
+        token["TokenId"] != "short" for token in described(world.alice, names, ("User:alice",))["Tokens"]), 5)
     world.settle()
     yield "renew an expired token", renew(world.alice, short, -1)
     yield "describe after the expiry", described(world.alice, names, ("User:alice",))

@@ -81,7 +81,7 @@ void ShardHost<C>::load_when_committed(std::int32_t leader_epoch) {
   environment_.log.when_committed(partition_, [weak = this->weak_from_this(), leader_epoch](ErrorCode error) {
     const auto host = weak.lock();
     if (host == nullptr) return;
-    host->environment_.scheduler.run_blocking(work::kReplication, [weak, leader_epoch, error] {
+    host->environment_.scheduler.run_blocking(work::kCoordinators, [weak, leader_epoch, error] {
       if (const auto self = weak.lock()) self->load(leader_epoch, error);
     });
   });

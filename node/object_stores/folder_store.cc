@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "common/random.h"
-#include "common/resources/memory_shares.h"
 #include "common/strings/text.h"
 
 namespace barnabas::node {
@@ -120,14 +119,14 @@ class FolderStore final : public storage::ObjectStore {
 
   Outcome<void> write(const std::string& key, const std::string& upload, std::int64_t size,
                       storage::ObjectSource source) {
-    const std::int64_t piece_bytes = shares::kOneUpload.bytes() / 2;
+    constexpr std::int64_t kPieceBytes = 1 << 20;
     auto file = create(upload);
     // Another thread or broker may remove a folder while it is empty.
     for (int attempt = 0; attempt < 10 && !file && is_missing(file.error()); ++attempt) file = create(upload);
     if (!file) return failure(key, file.error());
     Buffer piece;
-    for (std::int64_t at = 0; at < size; at += piece_bytes) {
-      piece.resize(static_cast<std::size_t>(std::min(piece_bytes, size - at)));
+    for (std::int64_t at = 0; at < size; at += kPieceBytes) {
+      piece.resize(static_cast<std::size_t>(std::min(kPieceBytes, size - at)));
       if (auto allowed = admit(key); !allowed) return allowed;
       if (auto read = source(at, piece); !read) return read;
       if (const auto done = (*file)->write_at(at, piece); !done) return failure(key, done.error());

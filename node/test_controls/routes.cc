@@ -12,7 +12,7 @@ using Json = json::Value;
 using http::Request;
 using NodeState = TestControls::NodeState;
 using Acted = TestControls::Outcome;
-using ControlRow = services::RouteRow<Acted (*)(TestControls&, const Request&)>;
+using ControlRow = services::RouteRow<Acted (*)(TestControls&, const Request&), services::TokenOnly>;
 
 http::Response state_of(TestControls& controls) {
   Json nodes = Json::array(), snapshots = Json::array();

@@ -11,7 +11,7 @@ namespace barnabas::proxy {
 // The proxy's own state is about all its clients, and no access rule covers it. So users cannot use this
 // route.
 void add_own(http::Router& router, http::Route route);
-using OwnRow = services::RouteRow<http::Handler>;
+using OwnRow = services::RouteRow<http::Handler, services::TokenOnly>;
 void add_own(http::Router& router, const OwnRow& row);
 void audit_change(VirtualCluster& cluster, const http::Request& request);
 inline constexpr http::QueryParameter kClusterQuery{"cluster", "string",

@@ -1,6 +1,5 @@
 #include "services/admin/conversions.h"
 
-#include <ctime>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -10,12 +9,6 @@
 #include "serde/java_json.h"
 
 namespace barnabas::services {
-
-std::chrono::nanoseconds Conversions::time_of_thread() {
-  timespec now{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-  return std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
-}
 
 std::size_t most_written_records() {
   return shares::kWrittenRecords.size() / 2048;

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "common/encoding/json.h"
+#include "common/resources/large_work.h"
 #include "serde/schema.h"
 
 namespace barnabas::services {
@@ -34,14 +35,12 @@ class Conversions {
   Result<Buffer, std::string> encode_key(const serde::SchemaPtr& schema, const json::Value& key);
   Result<std::string, std::string> decode(const serde::Schema& schema, ByteView payload, serde::Form form);
   // Then the conversions of all further records fail.
-  bool is_spent() const { return time_of_thread() - began_ >= kMaxTime || bytes_ > most_bytes(); }
+  bool is_spent() const { return thread_cpu_time() - began_ >= kMaxTime || bytes_ > most_bytes(); }
 
   static std::size_t most_bytes() { return serde::most_converted_bytes() * 2; }
 
  private:
-  static std::chrono::nanoseconds time_of_thread();
-
-  std::chrono::nanoseconds began_ = time_of_thread();
+  std::chrono::nanoseconds began_ = thread_cpu_time();
   std::size_t bytes_ = 0;
   bool refuses_ = false;
   serde::SchemaPtr key_schema_;  // of the last key

@@ -22,8 +22,7 @@ struct Damage {
   // Where the last damaged range begins; the records before it may be intact.
   std::int64_t last_from = from;
   // The high watermark before a truncation, or 0. It is stored before the truncation begins, because a copy
-  // is
-  // complete only if it gets that far.
+  // is complete only if it gets that far.
   std::int64_t committed_end = 0;
   // If only the oldest segments are missing, as when an operator has removed them: their size. Otherwise 0.
   std::int64_t removed_bytes = 0;

@@ -121,7 +121,7 @@ void ReadCache::begin_loads() {
   while (!queue_.empty()) {
     auto& [key, entry] = *queue_.front();
     // A small load grows if its first batch is larger.
-    const std::int64_t bytes = std::max(queue_.size() > 1 ? 0 : entry.load_bytes, limits_.load_bytes / 4);
+    const std::int64_t bytes = std::max(queue_.size() > 1 ? 0 : entry.load_bytes, limits_.min_load_bytes);
     if (!make_room(bytes, true) || limits_.with_responses.is_spent(*live_bytes_) || !loader_.may_begin())
       return;
     queue_.pop_front();

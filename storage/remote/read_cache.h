@@ -35,8 +35,9 @@ class ReadCache {
     RemotePlace known = {};
   };
   struct Limits {
-    std::int64_t load_bytes = shares::kRemoteCache.bytes() / 8;  // a quarter of it while other loads wait
-    std::int64_t bytes = shares::kRemoteCache.bytes();
+    std::int64_t bytes = std::max(shares::kRemoteCache.bytes(), 2 * shares::kMiB);
+    std::int64_t min_load_bytes = shares::kMiB;  // while other loads wait; it fits a batch of the usual limit
+    std::int64_t load_bytes = std::max(bytes / 8, min_load_bytes);
     MemoryShare with_responses = shares::kRemoteResponses;  // Unsent responses keep their stretches, too.
   };
   // Both are called under the cache's mutex. After `begin`, another thread calls loaded().

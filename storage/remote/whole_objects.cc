@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/hashing/crc32c.h"
-#include "common/resources/memory_shares.h"
 
 namespace barnabas::storage {
 
@@ -18,11 +17,11 @@ StoreResult<void> get_exactly(ObjectStore& store, const std::string& key, std::i
 
 StoreResult<void> put_verified(ObjectStore& store, const std::string& key, std::int64_t size,
                                ObjectSource source) {
-  const std::int64_t piece_bytes = shares::kOneUpload.bytes();
+  constexpr std::int64_t kVerifiedAtOnce = 2 << 20;
   if (auto done = store.put(key, size, source); !done) return done;
   Buffer buffer;
-  for (std::int64_t position = 0; position < size; position += piece_bytes) {
-    buffer.resize(static_cast<std::size_t>(std::min(piece_bytes, size - position)));
+  for (std::int64_t position = 0; position < size; position += kVerifiedAtOnce) {
+    buffer.resize(static_cast<std::size_t>(std::min(kVerifiedAtOnce, size - position)));
     if (auto done = get_exactly(store, key, position, buffer); !done) return done;
     const std::uint32_t stored = crc32c(buffer);
     if (auto done = source(position, buffer); !done) return done;

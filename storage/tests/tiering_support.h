@@ -131,7 +131,7 @@ class TieredReplica final : public RemoteTier {
     std::deque<ReadCache::Load> loads;
     ReadCache cache(harness->clock,
                     {[] { return true; }, [&](ReadCache::Load load) { loads.push_back(load); }},
-                    {.load_bytes = 1600});
+                    {.min_load_bytes = 400, .load_bytes = 1600});
     EXPECT_TRUE(cache.read(world.remote->partition(), wanted, 0, result));
     const auto stretch =
         RemoteReader(world.store, *world.remote, of).read(wanted.offset, loads.front().bytes);

@@ -172,7 +172,8 @@ void GroupClient::commit(const Consumer& consumer, bool now) {
 
 void GroupClient::commit_now(const CommittedOffsets& offsets) {
   client::Membership membership = std::visit([](const auto& member) { return member.membership(); }, member_);
-  if (!is_member()) membership.generation = -1;
+  // An empty group would take a commit without a generation for that of an admin.
+  if (!is_member()) throw Failure(ErrorCode::kUnknownMemberId);
   admin_.call(client::commit_offsets({settings_.group}, offsets, membership));
 }
 

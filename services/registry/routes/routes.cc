@@ -91,7 +91,7 @@ std::span<const Route> all_routes() {
 
 Outcome<Reply> answer(const Route& route, const http::Request& request, const State& state,
                       const Options& options, std::string_view cluster_id) {
-  Call call{request, state, options, cluster_id, *route.right.operation};
+  Call call{request, state, options, cluster_id, route.right.operation.value()};
   return route.run(call);
 }
 
