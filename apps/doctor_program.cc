@@ -1,7 +1,6 @@
 #include "apps/doctor_program.h"
 
 #include <cstdlib>
-#include <future>
 #include <thread>
 
 #include "apps/foreign_cluster.h"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <set>
-#include <utility>
 
 #include "common/host_port.h"
 #include "common/strings/text.h"

@@ -14,7 +14,6 @@
 #include "common/strings/letter_case.h"
 #include "node/open_files.h"
 #include "security/settings.h"
-#include "services/admin/cluster/cluster.h"
 #include "services/admin/service.h"
 #include "services/rest_proxy/rest_proxy.h"
 #include "tools/admin/client.h"

@@ -1,9 +1,7 @@
 // Applies each new metadata image to the parts of the broker.
 #pragma once
 
-#include <functional>
 #include <memory>
-#include <vector>
 
 #include "broker/configs/live_configs.h"
 #include "broker/metadata_cache.h"

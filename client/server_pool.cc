@@ -1,7 +1,5 @@
 #include "client/server_pool.h"
 
-#include <algorithm>
-
 #include "network/slab_pool.h"
 
 namespace barnabas::client {

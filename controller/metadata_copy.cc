@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "common/strings/text.h"
 #include "controller/log/snapshot_file.h"
 
 namespace barnabas::controller {

@@ -3,7 +3,6 @@
 #include <optional>
 #include <type_traits>
 
-#include "common/strings/text.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
 

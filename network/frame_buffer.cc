@@ -5,7 +5,6 @@
 #include <new>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "common/assert.h"
 #include "common/resources/allocator.h"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 
-#include "common/assert.h"
 #include "common/resources/machine_limits.h"
 #include "common/strings/text.h"
 #include "network/event_loop.h"

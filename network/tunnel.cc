@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <utility>
 
 #include "common/encoding/base64.h"
 #include "common/strings/text.h"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 
-#include "broker/metadata_cache.h"
 #include "broker/partition/partition_manager.h"
 #include "controller/format.h"
 #include "controller/image/image_changes.h"

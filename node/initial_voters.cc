@@ -1,7 +1,6 @@
 #include "node/initial_voters.h"
 
 #include <optional>
-#include <utility>
 
 #include "broker/configs/listeners.h"
 #include "broker/configs/live_configs.h"

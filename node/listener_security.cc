@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "common/logging.h"
 #include "common/strings/letter_case.h"

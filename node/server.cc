@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <filesystem>
 
 #include "broker/cluster/peers.h"
 #include "broker/configs/component_settings.h"

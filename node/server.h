@@ -4,7 +4,6 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -22,7 +21,6 @@
 #include "node/machine_name.h"
 #include "node/node.h"
 #include "node/open_files.h"
-#include "security/sasl/scram.h"
 #include "security/settings.h"
 
 namespace barnabas::dispatch {

@@ -1,6 +1,5 @@
 #include "proxy/cluster_security.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "common/hashing/digest.h"
@@ -9,7 +8,6 @@
 #include "proxy/encryption/key_service.h"
 #include "proxy/login/identities.h"
 #include "proxy/login/properties_file.h"
-#include "security/settings.h"
 #include "security/tls/renewed_tls.h"
 
 namespace barnabas::proxy {

@@ -2,9 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
-
-#include "common/bytes.h"
 
 namespace barnabas::proxy {
 

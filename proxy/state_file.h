@@ -4,7 +4,6 @@
 
 #include <map>
 #include <string>
-#include <vector>
 
 #include "common/result.h"
 #include "proxy/broker_directory.h"

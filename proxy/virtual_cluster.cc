@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "client/versions.h"
-#include "common/strings/text.h"
 
 namespace barnabas::proxy {
 namespace {

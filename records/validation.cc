@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/assert.h"
 #include "common/strings/text.h"
 #include "records/batch_builder.h"
 #include "records/record_parser.h"

@@ -1,5 +1,4 @@
 // The settings of logins on listeners.
-#include <algorithm>
 
 #include "common/logging.h"
 #include "common/settings/file_reader.h"

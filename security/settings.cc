@@ -8,7 +8,6 @@
 #include "security/aws/msk_login.h"
 #include "security/oauth/token_source.h"
 #include "security/sasl/gssapi_client.h"
-#include "security/sasl/oauthbearer.h"
 #include "security/sasl/plain.h"
 #include "security/tls/renewed_tls.h"
 

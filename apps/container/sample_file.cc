@@ -1,6 +1,5 @@
 #include "apps/container/sample_file.h"
 
-#include <algorithm>
 #include <cstdlib>
 
 #include "apps/container/data_directory.h"

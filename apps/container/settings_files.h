@@ -1,7 +1,6 @@
 // The files with settings that owners mount or copy into the images of Kafka.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>

@@ -9,7 +9,6 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <future>
 #include <thread>
 #include <vector>
 
@@ -29,7 +28,6 @@
 #include "broker/options/all_options.h"
 #include "common/logging.h"
 #include "common/settings/file_reader.h"
-#include "common/settings/properties.h"
 #include "common/strings/text.h"
 #include "node/log_directories.h"
 #include "node/server_config.h"

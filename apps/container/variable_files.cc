@@ -2,7 +2,6 @@
 
 #include <string_view>
 
-#include "apps/container/settings_files.h"
 #include "common/settings/settings_reader.h"
 #include "common/strings/text.h"
 

@@ -1,7 +1,6 @@
 // Requests to the active controller, repeated until it answers.
 #pragma once
 
-#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <string_view>

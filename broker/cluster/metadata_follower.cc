@@ -9,7 +9,6 @@
 #include "common/strings/text.h"
 #include "common/topic_partition.h"
 #include "controller/features.h"
-#include "protocol/messages/fetch_request.h"
 #include "protocol/messages/fetch_snapshot_request.h"
 
 namespace barnabas::broker {

@@ -13,10 +13,8 @@
 #include "broker/cluster/counted_servers.h"
 #include "common/clock.h"
 #include "common/mutex.h"
-#include "common/scheduler.h"
 #include "controller/controller.h"
 #include "controller/metadata_copy.h"
-#include "protocol/messages/fetch_response.h"
 #include "protocol/messages/fetch_snapshot_response.h"
 
 namespace barnabas::broker {

@@ -2,9 +2,6 @@
 // loggers without a level of their own. Levels are not persisted.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <string_view>
 #include <vector>
 
 #include "broker/configs/config_describer.h"

@@ -1,6 +1,5 @@
 #include "broker/configs/config_describer.h"
 
-#include <array>
 #include <set>
 
 namespace barnabas::broker {

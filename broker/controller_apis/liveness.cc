@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
-#include <vector>
 
 #include "common/logging.h"
 #include "network/socket_address.h"

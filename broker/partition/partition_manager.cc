@@ -1,7 +1,5 @@
 #include "broker/partition/partition_manager.h"
 
-#include <unordered_set>
-
 #include "common/logging.h"
 
 namespace barnabas::broker {

@@ -1,6 +1,5 @@
 #include "broker/partition/watermark.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "common/assert.h"

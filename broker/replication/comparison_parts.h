@@ -10,7 +10,6 @@
 #include "common/clock.h"
 #include "common/scheduler.h"
 #include "storage/damage/log_comparison.h"
-#include "storage/directories/log_manager.h"
 
 namespace barnabas::broker {
 

@@ -5,7 +5,6 @@
 
 #include "common/logging.h"
 #include "common/strings/text.h"
-#include "protocol/error_code.h"
 
 namespace barnabas::broker {
 namespace {

@@ -11,7 +11,6 @@
 #include "broker/replication/comparison_answers.h"
 #include "broker/replication/replica_difference.h"
 #include "common/mutex.h"
-#include "common/random.h"
 
 namespace barnabas::broker {
 

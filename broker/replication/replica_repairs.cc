@@ -7,7 +7,6 @@
 #include "common/logging.h"
 #include "controller/features.h"
 #include "controller/managers/cluster_view.h"
-#include "storage/damage/segment_check.h"
 
 namespace barnabas::broker {
 namespace {

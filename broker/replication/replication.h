@@ -1,12 +1,10 @@
 // Replication between brokers: copies the partitions that others lead, and keeps the followers of its own.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
-#include <string>
 #include <unordered_map>
 #include <unordered_set>
 

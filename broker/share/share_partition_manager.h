@@ -2,7 +2,6 @@
 // the topic is deleted or the group is no longer in use.
 #pragma once
 
-#include <cstdint>
 #include <memory>
 #include <string>
 #include <unordered_map>

@@ -6,7 +6,6 @@
 #include "broker/tiering/leader_questions.h"
 #include "client/admin/cluster.h"
 #include "common/strings/text.h"
-#include "coordinators/internal_topics.h"
 
 namespace barnabas::broker {
 namespace {

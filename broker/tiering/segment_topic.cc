@@ -7,7 +7,6 @@
 #include "common/strings/text.h"
 #include "coordinators/internal_topics.h"
 #include "records/batch_builder.h"
-#include "storage/remote/partition_objects.h"
 
 namespace barnabas::broker {
 namespace {

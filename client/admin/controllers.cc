@@ -1,6 +1,5 @@
 #include "client/admin/controllers.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "client/admin/cluster.h"

@@ -11,7 +11,6 @@
 #include <string>
 #include <vector>
 
-#include "client/admin/topics.h"
 #include "client/consumer/position_epochs.h"
 #include "client/consumer/requests.h"
 #include "client/measurements.h"

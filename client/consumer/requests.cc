@@ -1,6 +1,5 @@
 #include "client/consumer/requests.h"
 
-#include <algorithm>
 #include <map>
 #include <utility>
 

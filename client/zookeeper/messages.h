@@ -5,11 +5,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "client/zookeeper/jute.h"
 #include "common/bytes.h"
-#include "common/result.h"
 
 namespace barnabas::client::zookeeper {
 

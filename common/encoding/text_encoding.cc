@@ -1,6 +1,5 @@
 #include "common/encoding/text_encoding.h"
 
-#include <algorithm>
 #include <cstddef>
 
 namespace barnabas {

@@ -1,7 +1,6 @@
 #include "common/hashing/crc32c.h"
 
 #include <array>
-#include <bit>
 #include <cstring>
 
 #if defined(__x86_64__)

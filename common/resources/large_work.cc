@@ -1,6 +1,5 @@
 #include "common/resources/large_work.h"
 
-#include <algorithm>
 #include <ctime>
 #include <utility>
 #include <vector>

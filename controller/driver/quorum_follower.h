@@ -3,7 +3,6 @@
 
 #include <atomic>
 #include <optional>
-#include <utility>
 
 #include "controller/driver/quorum_driver.h"
 

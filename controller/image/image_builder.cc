@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "common/strings/text.h"
-
 namespace barnabas::controller {
 
 namespace {

@@ -1,6 +1,5 @@
 #include "controller/managers/acls.h"
 
-#include <algorithm>
 #include <set>
 #include <tuple>
 

@@ -1,9 +1,7 @@
 #include "controller/managers/in_sync_replicas.h"
 
-#include <algorithm>
 #include <set>
 
-#include "common/strings/text.h"
 #include "controller/managers/cluster_view.h"
 #include "controller/managers/partition_change.h"
 

@@ -9,7 +9,6 @@
 #include "common/uuid.h"
 #include "controller/image/topic_image.h"
 #include "controller/managers/cluster_view.h"
-#include "controller/record.h"
 
 namespace barnabas::controller {
 

@@ -1,10 +1,8 @@
 #include "controller/managers/registration_rules.h"
 
-#include <algorithm>
 #include <set>
 
 #include "common/strings/text.h"
-#include "controller/features.h"
 
 namespace barnabas::controller {
 namespace {

@@ -1,7 +1,5 @@
 #include "coordinators/groups/group_shard.h"
 
-#include <algorithm>
-
 #include "common/logging.h"
 #include "common/strings/text.h"
 #include "coordinators/runtime/log_errors.h"

@@ -5,7 +5,6 @@
 #include <optional>
 #include <thread>
 
-#include "common/assert.h"
 #include "common/host_port.h"
 #include "common/logging.h"
 #include "common/strings/text.h"

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <set>
-#include <string>
 
 #include "services/admin/cluster/errors.h"
 

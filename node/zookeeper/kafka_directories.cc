@@ -1,6 +1,5 @@
 #include "node/zookeeper/kafka_directories.h"
 
-#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>

@@ -5,7 +5,6 @@
 
 #include <cstddef>
 #include <set>
-#include <utility>
 
 #include "common/hashing/xxhash.h"
 #include "common/strings/joined.h"

@@ -9,7 +9,6 @@
 #include "common/host_port.h"
 #include "common/logging.h"
 #include "common/strings/text.h"
-#include "node/zookeeper/founding.h"
 
 namespace barnabas::node {
 

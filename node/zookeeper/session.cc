@@ -5,7 +5,6 @@
 #include <thread>
 
 #include "common/logging.h"
-#include "common/strings/text.h"
 
 namespace barnabas::node {
 

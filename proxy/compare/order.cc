@@ -1,8 +1,5 @@
 #include "proxy/compare/order.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "dispatch/facts.h"
 
 namespace barnabas::proxy::compare {

@@ -1,5 +1,4 @@
 // Applies the access rules as Apache Kafka applies ACLs.
-#include <algorithm>
 
 #include "dispatch/facts.h"
 #include "protocol/replica_ids.h"

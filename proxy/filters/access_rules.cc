@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/bytes.h"
 #include "common/strings/letter_case.h"
 #include "common/strings/name_hint.h"
 #include "common/strings/text.h"

@@ -5,7 +5,6 @@
 #include "protocol/header.h"
 #include "protocol/messages/request_header.h"
 #include "protocol/messages/response_header.h"
-#include "proxy/frame_layout.h"
 #include "proxy/rewrite/versions.h"
 
 namespace barnabas::proxy {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <memory>
-#include <string>
 
 #include "proxy/filters/filter_settings.h"
 #include "services/admin/service.h"

@@ -11,7 +11,6 @@
 #include "common/logging.h"
 #include "common/strings/text.h"
 #include "network/outgoing.h"
-#include "protocol/api_list.h"
 #include "proxy/message_frame.h"
 
 namespace barnabas::proxy {

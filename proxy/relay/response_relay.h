@@ -1,7 +1,6 @@
 // The direction from the upstream to the client.
 #pragma once
 
-#include <cstdint>
 #include <memory>
 #include <string>
 

@@ -1,7 +1,6 @@
 #include "proxy/rewrite/responses.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "protocol/error_code.h"
 #include "protocol/messages/api_versions_response.h"

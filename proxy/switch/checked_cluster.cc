@@ -1,6 +1,5 @@
 #include "proxy/switch/checked_cluster.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "client/admin/cluster.h"

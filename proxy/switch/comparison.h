@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <vector>
 
 #include "client/consumer/fetched_records.h"
 #include "common/mutex.h"

@@ -7,7 +7,6 @@
 #include <optional>
 
 #include "common/bytes.h"
-#include "common/result.h"
 #include "records/types.h"
 
 namespace barnabas::records {

@@ -1,6 +1,5 @@
 #include "security/aws/key_source.h"
 
-#include <algorithm>
 #include <cstdlib>
 #include <optional>
 #include <set>

@@ -1,7 +1,6 @@
 // Logins to Amazon MSK with the keys of IAM.
 #pragma once
 
-#include <string>
 #include <string_view>
 
 #include "security/aws/key_source.h"

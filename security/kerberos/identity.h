@@ -5,7 +5,6 @@
 #include <string>
 #include <type_traits>
 
-#include "common/bytes.h"
 #include "common/result.h"
 #include "security/kerberos/library.h"
 #include "security/sasl/jaas.h"

@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <optional>
 
 #include "common/encoding/base64.h"
 #include "common/encoding/json.h"

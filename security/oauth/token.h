@@ -11,7 +11,6 @@
 
 #include "common/clock.h"
 #include "common/encoding/json.h"
-#include "common/result.h"
 #include "security/oauth/key_set.h"
 #include "security/sasl/oauthbearer.h"
 

@@ -8,7 +8,6 @@
 #include <array>
 #include <set>
 #include <utility>
-#include <vector>
 
 #include "common/strings/text.h"
 #include "security/tls/algorithms.h"

@@ -1,6 +1,5 @@
 // Reads the text of an Avro schema.
 #include <algorithm>
-#include <set>
 
 #include "common/strings/letter_case.h"
 #include "serde/avro/types.h"

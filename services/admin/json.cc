@@ -1,7 +1,5 @@
 #include "services/admin/json.h"
 
-#include <algorithm>
-
 #include "common/encoding/json.h"
 #include "common/strings/text.h"
 

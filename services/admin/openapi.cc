@@ -3,7 +3,6 @@
 #include <memory>
 #include <set>
 
-#include "common/assert.h"
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
 #include "services/admin/json.h"

@@ -1,7 +1,5 @@
 #include "services/admin/request_check.h"
 
-#include <algorithm>
-
 #include "common/assert.h"
 #include "common/encoding/text_encoding.h"
 #include "common/strings/name_hint.h"

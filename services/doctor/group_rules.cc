@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <ranges>
-#include <set>
 
 #include "common/strings/text.h"
 #include "services/doctor/wording.h"

@@ -1,5 +1,4 @@
 // The doctor's route: runs the checks, and shows the user what that user may see.
-#include <algorithm>
 #include <ranges>
 
 #include "common/strings/text.h"

@@ -1,7 +1,5 @@
 #include "services/registry/service.h"
 
-#include <future>
-
 #include "common/resources/memory_shares.h"
 #include "common/strings/letter_case.h"
 #include "services/registry/store.h"

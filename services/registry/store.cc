@@ -2,7 +2,6 @@
 
 #include <pthread.h>
 
-#include "client/admin/topics.h"
 #include "common/clock.h"
 #include "common/hashing/xxhash.h"
 #include "common/logging.h"

@@ -8,7 +8,6 @@
 
 #include "common/function_ref.h"
 #include "common/mutex.h"
-#include "records/batch.h"
 #include "services/registry/routes/routes.h"
 #include "services/registry/topic.h"
 

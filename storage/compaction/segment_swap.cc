@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/strings/text.h"
 #include "storage/log/segment.h"
 
 namespace barnabas::storage {

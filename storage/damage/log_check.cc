@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/logging.h"
-#include "common/strings/text.h"
 #include "storage/damage/segment_check.h"
 #include "storage/log/removed_segments.h"
 #include "storage/log/segment.h"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <random>
-#include <utility>
 
 #include "common/logging.h"
 #include "storage/damage/log_check.h"

@@ -8,7 +8,6 @@
 #include "common/strings/text.h"
 #include "storage/damage/producer_replay.h"
 #include "storage/damage/salvage.h"
-#include "storage/damage/segment_check.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/partition_folder.h"
 #include "storage/log/segment.h"

@@ -1,6 +1,5 @@
 #include "storage/damage/segment_check.h"
 
-#include <algorithm>
 #include <cerrno>
 
 #include "common/strings/text.h"

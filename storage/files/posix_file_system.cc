@@ -13,7 +13,6 @@
 #include <array>
 #include <cerrno>
 #include <climits>
-#include <cstring>
 #include <functional>
 #include <thread>
 

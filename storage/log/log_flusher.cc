@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/strings/text.h"
 #include "storage/log/log.h"
 #include "storage/log/removed_segments.h"
 #include "storage/log/segment.h"

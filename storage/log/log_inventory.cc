@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 
-#include "common/strings/text.h"
 #include "storage/log/inventory.h"
 #include "storage/log/log.h"
 #include "storage/log/segment.h"

@@ -2,7 +2,6 @@
 
 #include <unordered_map>
 
-#include "common/strings/text.h"
 #include "storage/log/batch_scanner.h"
 #include "storage/log/segment.h"
 

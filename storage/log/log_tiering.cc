@@ -1,6 +1,5 @@
 #include "storage/log/log_tiering.h"
 
-#include "common/strings/text.h"
 #include "storage/log/log.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/log/segment.h"

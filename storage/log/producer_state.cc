@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <limits>
 
-#include "common/assert.h"
 #include "common/hashing/crc32c.h"
 #include "common/strings/text.h"
 

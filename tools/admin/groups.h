@@ -1,9 +1,6 @@
 // Reads consumer groups and their offsets, and changes them.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>

@@ -1,7 +1,5 @@
 #include "tools/admin/reassignments.h"
 
-#include <algorithm>
-
 #include "common/logging.h"
 
 namespace barnabas::tools {

@@ -5,8 +5,6 @@
 #include <thread>
 #include <utility>
 
-#include "common/strings/text.h"
-
 namespace barnabas::tools {
 
 std::unique_ptr<ZooKeeperConnection> ZooKeeperConnection::begin(const std::string& servers,

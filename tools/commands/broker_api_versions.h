@@ -3,7 +3,6 @@
 
 #include <vector>
 
-#include "client/admin/cluster.h"
 #include "tools/admin/client.h"
 
 namespace barnabas::tools {

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "client/admin/users.h"
-#include "security/sasl/scram.h"
 #include "tools/commands/configs.h"
 #include "tools/framework/print.h"
 

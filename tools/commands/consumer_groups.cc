@@ -1,9 +1,7 @@
 #include "tools/commands/consumer_groups.h"
 
 #include <algorithm>
-#include <set>
 
-#include "tools/admin/topics.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/group_tools.h"
 #include "tools/framework/print.h"

@@ -1,6 +1,5 @@
 // kafka-get-offsets
 #include <limits>
-#include <optional>
 
 #include "common/host_port.h"
 #include "tools/admin/offsets.h"

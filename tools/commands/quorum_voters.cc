@@ -1,7 +1,5 @@
 #include "tools/commands/quorum_voters.h"
 
-#include <algorithm>
-#include <cctype>
 #include <map>
 #include <optional>
 #include <string>

@@ -2,7 +2,6 @@
 #include "tools/admin/share_groups.h"
 
 #include <algorithm>
-#include <set>
 
 #include "tools/commands/commands.h"
 #include "tools/commands/group_tools.h"

@@ -1,5 +1,4 @@
 // kafka-streams-groups --describe
-#include <algorithm>
 
 #include "tools/admin/offsets.h"
 #include "tools/admin/streams_groups.h"

@@ -1,6 +1,5 @@
 // kafka-transactions
 #include <algorithm>
-#include <chrono>
 
 #include "client/admin/transactions.h"
 #include "client/producer/transactions.h"

@@ -1,7 +1,6 @@
 #include "tools/framework/property_options.h"
 
 #include <algorithm>
-#include <cctype>
 #include <set>
 
 #include "common/strings/joined.h"

@@ -1,6 +1,5 @@
 #include "apps/container/consoles/server.h"
 
-#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <deque>

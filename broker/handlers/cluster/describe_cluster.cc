@@ -1,6 +1,5 @@
 #include "broker/handlers/cluster/apis.h"
 
-#include <algorithm>
 #include <string>
 
 #include "broker/access.h"

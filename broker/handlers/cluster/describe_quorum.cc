@@ -1,8 +1,5 @@
 #include "broker/handlers/cluster/apis.h"
 
-#include <memory>
-#include <string_view>
-
 #include "common/topic_partition.h"
 #include "protocol/error_code.h"
 

@@ -7,7 +7,6 @@
 #include "client/sender.h"
 #include "coordinators/groups/group_coordinator.h"
 #include "coordinators/share/persister.h"
-#include "dispatch/api_table.h"
 #include "dispatch/reply.h"
 #include "dispatch/request_context.h"
 #include "protocol/messages/alter_share_group_offsets_request.h"

@@ -1,7 +1,6 @@
 #include "broker/handlers/share/apis.h"
 
 #include "broker/access.h"
-#include "broker/error_mapping.h"
 #include "broker/handlers/repeats.h"
 #include "broker/refuse_request.h"
 #include "coordinators/runtime/gathering.h"

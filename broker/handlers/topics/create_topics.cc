@@ -1,7 +1,6 @@
 #include "broker/handlers/topics/apis.h"
 
 #include <map>
-#include <memory>
 #include <string>
 
 #include "broker/access.h"

@@ -1,6 +1,5 @@
 #include "broker/handlers/topics/apis.h"
 
-#include <map>
 #include <set>
 #include <string>
 

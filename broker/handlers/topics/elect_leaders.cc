@@ -1,10 +1,7 @@
 #include "broker/handlers/topics/apis.h"
 
-#include <string>
-
 #include "broker/access.h"
 #include "broker/refuse_request.h"
-#include "common/strings/text.h"
 #include "controller/commands.h"
 
 namespace barnabas::broker {

@@ -1,6 +1,5 @@
 #include "broker/handlers/topics/apis.h"
 
-#include <optional>
 #include <set>
 #include <string_view>
 

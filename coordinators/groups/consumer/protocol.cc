@@ -13,7 +13,6 @@
 #include "coordinators/groups/heartbeats/member_records.h"
 #include "coordinators/groups/heartbeats/next_heartbeat.h"
 #include "coordinators/groups/heartbeats/refusals.h"
-#include "coordinators/runtime/java_text.h"
 
 namespace barnabas::groups::consumer {
 namespace {

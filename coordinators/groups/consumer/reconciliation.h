@@ -2,7 +2,6 @@
 // then takes the epoch of the target, and then gets each new partition as soon as no other member owns it.
 #pragma once
 
-#include <functional>
 #include <optional>
 #include <set>
 

@@ -1,7 +1,6 @@
 // Descriptions of groups: the fields that all protocols fill in the same way.
 #pragma once
 
-#include <string>
 #include <utility>
 #include <vector>
 

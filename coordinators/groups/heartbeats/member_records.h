@@ -1,7 +1,6 @@
 // The parts of members' records that all protocols have. Each protocol adds its own fields.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <vector>
 

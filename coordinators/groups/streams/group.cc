@@ -1,7 +1,5 @@
 #include "coordinators/groups/streams/group.h"
 
-#include <algorithm>
-
 #include "common/logging.h"
 
 namespace barnabas::groups::streams {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/strings/text.h"
 #include "coordinators/groups/heartbeats/refusals.h"
 #include "coordinators/groups/streams/protocol.h"
 

@@ -1,7 +1,5 @@
 #include "services/admin/cluster/cluster.h"
 
-#include <algorithm>
-
 #include "common/strings/text.h"
 #include "security/operation.h"
 

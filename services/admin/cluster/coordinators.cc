@@ -1,7 +1,5 @@
 #include "services/admin/cluster/coordinators.h"
 
-#include <utility>
-
 #include "client/admin/groups.h"
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"

@@ -1,7 +1,5 @@
 #include "services/admin/cluster/offsets.h"
 
-#include <utility>
-
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/topics.h"
 

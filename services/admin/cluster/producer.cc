@@ -4,8 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "services/admin/cluster/errors.h"
-
 namespace barnabas::services::cluster {
 
 std::shared_ptr<client::Producer> make_producer(client::Sender& sender, std::chrono::milliseconds timeout,

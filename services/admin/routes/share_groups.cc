@@ -1,5 +1,4 @@
 // Share groups (KIP-932): /v3/.../share-groups as the Confluent REST API has them, and their offsets.
-#include <algorithm>
 
 #include "common/strings/text.h"
 #include "services/admin/list.h"

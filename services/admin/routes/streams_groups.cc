@@ -1,6 +1,4 @@
 // Streams groups (KIP-1071): /v3/.../streams-groups as the Confluent REST API has them, and their lags.
-#include <algorithm>
-#include <optional>
 
 #include "common/strings/text.h"
 #include "services/admin/list.h"

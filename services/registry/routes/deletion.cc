@@ -1,5 +1,4 @@
 // Deletes versions, subjects and contexts.
-#include <algorithm>
 
 #include "services/registry/routes/call.h"
 

@@ -2,7 +2,6 @@
 
 #include "client/admin/replicas.h"
 #include "services/admin/cluster/cluster.h"
-#include "services/admin/cluster/errors.h"
 
 namespace barnabas::services::cluster {
 

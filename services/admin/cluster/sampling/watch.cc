@@ -1,7 +1,5 @@
 #include "services/admin/cluster/sampling/watch.h"
 
-#include <algorithm>
-
 #include "common/clock.h"
 #include "services/admin/cluster/backlogs.h"
 #include "services/admin/cluster/errors.h"

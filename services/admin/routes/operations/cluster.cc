@@ -4,7 +4,6 @@
 
 #include "client/admin/first_error.h"
 #include "client/admin/replicas.h"
-#include "common/strings/text.h"
 #include "services/admin/cluster/cluster.h"
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
