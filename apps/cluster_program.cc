@@ -1,11 +1,10 @@
-#include "apps/cluster_program.h"
-
 #include <algorithm>
 #include <cstdlib>
 #include <string_view>
 
 #include "apps/command_line.h"
 #include "apps/local_run.h"
+#include "apps/programs.h"
 #include "apps/stop_signals.h"
 #include "apps/temporary_folder.h"
 #include "broker/configs/static_checks.h"

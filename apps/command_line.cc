@@ -3,19 +3,12 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "apps/cluster_program.h"
-#include "apps/console_program.h"
 #include "apps/container/entry.h"
-#include "apps/doctor_program.h"
 #include "apps/main/version.h"
-#include "apps/proxy_program.h"
-#include "apps/registry_program.h"
-#include "apps/rest_proxy_program.h"
+#include "apps/programs.h"
 #include "apps/server_program.h"
 #include "apps/storage_tool.h"
-#include "apps/transfer_program.h"
 #include "broker/options/all_options.h"
-#include "broker/options/configuration_page.h"
 #include "tools/framework/print.h"
 #include "tools/tools.h"
 

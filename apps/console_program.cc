@@ -1,10 +1,9 @@
-#include "apps/console_program.h"
-
 #include <cstdio>
 #include <cstdlib>
 
 #include "apps/command_line.h"
 #include "apps/foreign_cluster.h"
+#include "apps/programs.h"
 #include "apps/stop_signals.h"
 #include "network/http/server.h"
 #include "node/admin_token.h"
@@ -19,8 +18,7 @@ namespace {
 tools::Syntax console_syntax() {
   return tools::connecting(
       "Serves the console and the HTTP routes for a Kafka cluster. The environment variable BARNABAS_TOKEN "
-      "sets the "
-      "token; without it, the program makes one and prints it.",
+      "sets the token; without it, the program makes one and prints it.",
       {{"listen", "host:port", "The address of the console. Default: 127.0.0.1:9080."},
        {"allowed-hosts", "name,...", "Host names of the console besides localhost and IP addresses."},
        kSchemaRegistry,

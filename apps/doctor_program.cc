@@ -1,9 +1,8 @@
-#include "apps/doctor_program.h"
-
 #include <cstdlib>
 #include <thread>
 
 #include "apps/foreign_cluster.h"
+#include "apps/programs.h"
 #include "network/http/client.h"
 #include "security/tls/renewed_tls.h"
 #include "services/doctor/report.h"
@@ -21,10 +20,8 @@ constexpr const char* kOwnEndpoint = "http://127.0.0.1:9080";
 tools::Syntax doctor_syntax() {
   return tools::connecting(
       "Finds problems of a cluster and of its clients. Asks the HTTP endpoint of a broker or proxy, with the "
-      "token in "
-      "the environment variable BARNABAS_TOKEN; with --bootstrap-server, examines any Kafka cluster itself. "
-      "Exits with 1 "
-      "if there is a finding or a check has failed.",
+      "token in the environment variable BARNABAS_TOKEN; with --bootstrap-server, examines any Kafka cluster "
+      "itself. Exits with 1 if there is a finding or a check has failed.",
       {{"url", "url", "The HTTP endpoint. Default: http://127.0.0.1:9080."},
        {"watch", "seconds", "With --bootstrap-server: how long the cluster is observed. Default: 5."},
        {"patience", "seconds", "How long a consumer or a transaction may make no progress. Default: 120."},

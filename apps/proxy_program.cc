@@ -1,5 +1,3 @@
-#include "apps/proxy_program.h"
-
 #include <unistd.h>
 
 #include <cstdio>
@@ -8,6 +6,7 @@
 #include <vector>
 
 #include "apps/command_line.h"
+#include "apps/programs.h"
 #include "apps/proxy_check.h"
 #include "apps/proxy_settings.h"
 #include "apps/scram_user.h"

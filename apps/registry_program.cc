@@ -1,8 +1,7 @@
-#include "apps/registry_program.h"
-
 #include <algorithm>
 #include <cstdlib>
 
+#include "apps/programs.h"
 #include "apps/rest_settings.h"
 #include "apps/service_settings.h"
 #include "apps/stop_signals.h"

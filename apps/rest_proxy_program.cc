@@ -1,10 +1,9 @@
-#include "apps/rest_proxy_program.h"
-
 #include <algorithm>
 #include <cstdlib>
 #include <thread>
 
 #include "apps/command_line.h"
+#include "apps/programs.h"
 #include "apps/rest_settings.h"
 #include "apps/service_settings.h"
 #include "apps/stop_signals.h"

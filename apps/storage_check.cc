@@ -1,5 +1,3 @@
-#include "apps/storage_check.h"
-
 #include <fcntl.h>
 
 #include <algorithm>
@@ -7,6 +5,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "apps/storage_tool.h"
 #include "common/strings/text.h"
 #include "controller/log/metadata_log.h"
 #include "controller/log/snapshot_file.h"

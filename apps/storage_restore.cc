@@ -1,5 +1,3 @@
-#include "apps/storage_restore.h"
-
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -8,6 +6,7 @@
 #include <type_traits>
 
 #include "apps/restore_guard.h"
+#include "apps/storage_tool.h"
 #include "broker/configs/live_configs.h"
 #include "broker/configs/tiering_checks.h"
 #include "broker/options/all_options.h"

@@ -7,8 +7,6 @@
 #include <vector>
 
 #include "apps/command_line.h"
-#include "apps/storage_check.h"
-#include "apps/storage_restore.h"
 #include "broker/configs/initial_users.h"
 #include "broker/options/all_options.h"
 #include "common/clock.h"

@@ -1,5 +1,3 @@
-#include "apps/transfer_program.h"
-
 #include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
@@ -13,6 +11,7 @@
 
 #include "apps/command_line.h"
 #include "apps/foreign_cluster.h"
+#include "apps/programs.h"
 #include "common/encoding/json.h"
 #include "network/http/urls.h"
 #include "tools/framework/print.h"
@@ -27,8 +26,7 @@ constexpr std::size_t kPartBytes = 1 << 20, kPartLines = 4000, kMaxLineBytes = 2
 tools::Syntax export_syntax() {
   return tools::connecting(
       "Prints the records of a topic as JSON lines, by partition and offset, with their stored bytes. Leaves "
-      "out "
-      "aborted records, and those that arrive meanwhile.",
+      "out aborted records, and those that arrive meanwhile.",
       {{"topic", "name", "The topic."},
        {"partition", "number", "Only this partition."},
        {"from-time", "time",
@@ -47,8 +45,7 @@ tools::Syntax export_syntax() {
 tools::Syntax import_syntax() {
   return tools::connecting(
       "Writes the records of JSON lines, as barnabas export prints them, to a topic that exists. They keep "
-      "their "
-      "bytes, partitions and timestamps.",
+      "their bytes, partitions and timestamps.",
       {{"topic", "name", "The topic."},
        {"input", "file", "The lines. Default: standard input."},
        {"partition-by-key", {}, "Lets the keys choose the partitions."},

@@ -8,7 +8,7 @@
 #include "security/oauth/document.h"
 #include "security/oauth/key_set.h"
 #include "security/oauth/token.h"
-#include "security/sasl/gssapi_server.h"
+#include "security/sasl/gssapi_logins.h"
 #include "security/sasl/oauthbearer.h"
 #include "security/sasl/plain.h"
 #include "security/settings.h"

@@ -7,7 +7,7 @@
 #include "common/strings/text.h"
 #include "security/aws/msk_login.h"
 #include "security/oauth/token_source.h"
-#include "security/sasl/gssapi_client.h"
+#include "security/sasl/gssapi_logins.h"
 #include "security/sasl/plain.h"
 #include "security/tls/renewed_tls.h"
 

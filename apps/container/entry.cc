@@ -20,7 +20,7 @@
 #include "apps/container/status.h"
 #include "apps/container/user.h"
 #include "apps/container/variables.h"
-#include "apps/proxy_program.h"
+#include "apps/programs.h"
 #include "apps/proxy_settings.h"
 #include "apps/server_program.h"
 #include "apps/storage_tool.h"

@@ -9,7 +9,7 @@
 #include "apps/container/security.h"
 #include "broker/configs/acl_settings.h"
 #include "broker/configs/guards.h"
-#include "broker/configs/removed_options.h"
+#include "broker/configs/static_checks.h"
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
 #include "node/zookeeper/settings.h"

@@ -1,5 +1,5 @@
 // The routes with which the proxy shows its clusters. admin_routes_test.cc has further tests of them.
-#include "proxy/http/resources.h"
+#include "proxy/http/routes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

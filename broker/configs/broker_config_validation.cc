@@ -3,7 +3,6 @@
 #include <array>
 
 #include "broker/configs/config_validation.h"
-#include "broker/configs/java_classes.h"
 #include "broker/configs/listeners.h"
 #include "broker/configs/static_checks.h"
 #include "common/strings/text.h"

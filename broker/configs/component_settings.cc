@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "broker/configs/java_classes.h"
 #include "broker/configs/static_checks.h"
 #include "common/host_port.h"
 #include "common/resources/memory_shares.h"

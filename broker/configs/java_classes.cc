@@ -1,7 +1,6 @@
-#include "broker/configs/java_classes.h"
-
 #include <algorithm>
 
+#include "broker/configs/static_checks.h"
 #include "common/settings/options.h"
 #include "common/strings/text.h"
 

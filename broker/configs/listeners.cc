@@ -156,8 +156,7 @@ Result<void, std::string> check_controller(const ListenerSettings& settings,
   if (settings.controller.empty()) {
     return requirement(
         "controller.listener.names must contain at least one value appearing in the 'listeners' "
-        "configuration "
-        "when running the KRaft controller role");
+        "configuration when running the KRaft controller role");
   }
   if (settings.controller.size() != controllers.size()) {
     return requirement(

@@ -1,5 +1,4 @@
-#include "broker/configs/removed_options.h"
-
+#include "broker/configs/static_checks.h"
 #include "common/strings/text.h"
 
 namespace barnabas::broker {

@@ -6,10 +6,8 @@
 #include "broker/configs/acl_settings.h"
 #include "broker/configs/group_configs.h"
 #include "broker/configs/guards.h"
-#include "broker/configs/java_classes.h"
 #include "broker/configs/listeners.h"
 #include "broker/configs/map_entries.h"
-#include "broker/configs/removed_options.h"
 #include "common/contains.h"
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
@@ -54,8 +52,7 @@ Checked check_node(const ConfigLayers& layers) {
     if (voters.empty() && layers.list("controller.quorum.bootstrap.servers").empty())
       return refuse(
           "If using process.roles, either controller.quorum.bootstrap.servers must contain the set of "
-          "bootstrap "
-          "controllers or controller.quorum.voters must contain a parseable set of controllers.");
+          "bootstrap controllers or controller.quorum.voters must contain a parseable set of controllers.");
   }
   if (voters.empty()) return {};
   std::string ids;
@@ -174,8 +171,7 @@ Checked check_replication(const ConfigLayers& layers) {
   if (wait > layers.integer("replica.socket.timeout.ms")) {
     return requirement(
         "replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent "
-        "unnecessary "
-        "socket timeouts");
+        "unnecessary socket timeouts");
   }
   if (wait > layers.integer("replica.lag.time.max.ms")) {
     return requirement(

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/configs/config_layers.h"
@@ -25,5 +26,15 @@ std::optional<std::string> broken_bounds(const ConfigLayers& layers);
 // log: unknown keys with the closest known key, and keys that are set but have no effect.
 Result<std::vector<std::string>, std::string> check_static_configs(const OptionRegistry& registry,
                                                                    const ConfigTexts& texts);
+
+// Finds Java classes in settings. Barnabas loads none, and implements only some of Kafka's own.
+// Returns a sentence that names the classes in this broker setting that have no effect; nullopt without any.
+// The key may have a listener prefix.
+std::optional<std::string> foreign_classes(std::string_view key, std::string_view value);
+
+// Advice for settings of older Kafka versions that properties files still contain.
+// For a setting that Kafka 4 has removed, returns a message that names the replacement. Nullopt for other
+// keys.
+std::optional<std::string> removed_option_advice(std::string_view key, std::string_view value);
 
 }  // namespace barnabas::broker

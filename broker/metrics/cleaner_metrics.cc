@@ -1,4 +1,4 @@
-#include "broker/metrics/cleaner_metrics.h"
+#include "broker/metrics/writers.h"
 
 namespace barnabas::broker {
 namespace {

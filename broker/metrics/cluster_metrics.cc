@@ -1,7 +1,6 @@
-#include "broker/metrics/cluster_metrics.h"
-
 #include <string>
 
+#include "broker/metrics/writers.h"
 #include "common/strings/text.h"
 
 namespace barnabas::broker {

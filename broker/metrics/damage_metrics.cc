@@ -1,7 +1,6 @@
-#include "broker/metrics/damage_metrics.h"
-
 #include <algorithm>
 
+#include "broker/metrics/writers.h"
 #include "broker/replication/replica_comparisons.h"
 
 namespace barnabas::broker {

@@ -1,7 +1,6 @@
-#include "broker/metrics/directory_metrics.h"
-
 #include <algorithm>
 
+#include "broker/metrics/writers.h"
 #include "common/monitoring/process_metrics.h"
 
 namespace barnabas::broker {

@@ -1,8 +1,7 @@
-#include "broker/metrics/partition_metrics.h"
-
 #include <algorithm>
 #include <string>
 
+#include "broker/metrics/writers.h"
 #include "common/strings/text.h"
 #include "coordinators/internal_topics.h"
 

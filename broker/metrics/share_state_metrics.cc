@@ -1,7 +1,6 @@
-#include "broker/metrics/share_state_metrics.h"
-
 #include <string>
 
+#include "broker/metrics/writers.h"
 #include "coordinators/internal_topics.h"
 
 namespace barnabas::broker {

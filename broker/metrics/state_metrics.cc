@@ -1,14 +1,7 @@
 #include "broker/metrics/state_metrics.h"
 
-#include "broker/metrics/cleaner_metrics.h"
-#include "broker/metrics/cluster_metrics.h"
-#include "broker/metrics/damage_metrics.h"
-#include "broker/metrics/directory_metrics.h"
 #include "broker/metrics/further_names.h"
-#include "broker/metrics/partition_metrics.h"
-#include "broker/metrics/share_metrics.h"
-#include "broker/metrics/share_state_metrics.h"
-#include "broker/metrics/transaction_metrics.h"
+#include "broker/metrics/writers.h"
 #include "common/monitoring/process_metrics.h"
 
 namespace barnabas::broker {

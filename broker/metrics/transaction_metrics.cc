@@ -1,7 +1,6 @@
-#include "broker/metrics/transaction_metrics.h"
-
 #include <string>
 
+#include "broker/metrics/writers.h"
 #include "common/strings/text.h"
 
 namespace barnabas::broker {

@@ -1,5 +1,4 @@
-#include "broker/options/configuration_page.h"
-
+#include "broker/options/all_options.h"
 #include "common/strings/text.h"
 
 namespace barnabas::broker {

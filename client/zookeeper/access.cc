@@ -4,7 +4,7 @@
 #include "common/strings/text.h"
 #include "security/java_properties.h"
 #include "security/sasl/digest_md5.h"
-#include "security/sasl/gssapi_client.h"
+#include "security/sasl/gssapi_logins.h"
 #include "security/sasl/jaas.h"
 #include "security/tls/renewed_tls.h"
 

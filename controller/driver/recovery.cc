@@ -138,8 +138,7 @@ MetadataResult<VoterSet> Recovery::choose_voters(bool is_joining) const {
   return error_of(ErrorKind::kWrongSettings, "The voters of this cluster are ", names, ", this node is ",
                   self.id, " (directory ", config_.directory_id,
                   !has_link_ ? "): a node that is also a broker finds other voters only with "
-                               "controller.quorum.voters, or with "
-                               "barnabas.controllers.may.join=true"
+                               "controller.quorum.voters, or with barnabas.controllers.may.join=true"
                              : "), which is not one of them");
 }
 

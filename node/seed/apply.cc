@@ -7,8 +7,7 @@
 
 #include "common/logging.h"
 #include "common/strings/text.h"
-#include "node/seed/records.h"
-#include "node/seed/schemas.h"
+#include "node/seed/steps.h"
 #include "services/admin/cluster/configs.h"
 #include "services/admin/cluster/coordinators.h"
 #include "services/admin/cluster/errors.h"

@@ -1,5 +1,3 @@
-#include "node/seed/records.h"
-
 #include <algorithm>
 #include <deque>
 #include <map>
@@ -7,6 +5,7 @@
 #include "client/admin/transactions.h"
 #include "common/clock.h"
 #include "common/hashing/crc32c.h"
+#include "node/seed/steps.h"
 #include "records/key_partition.h"
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/offsets.h"

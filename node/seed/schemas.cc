@@ -1,6 +1,5 @@
-#include "node/seed/schemas.h"
-
 #include "client/registry/record_frame.h"
+#include "node/seed/steps.h"
 #include "serde/java_json.h"
 
 namespace barnabas::node {

@@ -1,5 +1,3 @@
-#include "proxy/http/resources.h"
-
 #include <algorithm>
 #include <chrono>
 #include <memory>
@@ -11,6 +9,7 @@
 #include "common/mutex.h"
 #include "common/strings/text.h"
 #include "network/io_threads.h"
+#include "proxy/http/routes.h"
 #include "proxy/http/served_cluster.h"
 #include "services/admin/api.h"
 #include "services/admin/service.h"

@@ -9,8 +9,6 @@
 #include "protocol/api_list.h"
 #include "proxy/compare/left_out.h"
 #include "proxy/http/own_routes.h"
-#include "proxy/http/resources.h"
-#include "proxy/http/switch_routes.h"
 #include "services/admin/openapi.h"
 #include "services/admin/own_list.h"
 #include "services/admin/time_text.h"
@@ -25,10 +23,9 @@ using http::Responder;
 
 constexpr std::string_view kDescription =
     "State and changes of a proxy and of the clusters behind it. Paths under /v3 have the names and "
-    "resources "
-    "of the Confluent REST API; cluster_id is the id of a cluster or its name in the settings of the proxy. "
-    "Changes need a bearer token, the value of the setting admin_token. If it is set, or if clients log in, "
-    "reading may need it as well, except for health, metrics and this document.";
+    "resources of the Confluent REST API; cluster_id is the id of a cluster or its name in the settings of "
+    "the proxy. Changes need a bearer token, the value of the setting admin_token. If it is set, or if "
+    "clients log in, reading may need it as well, except for health, metrics and this document.";
 
 http::Response json_response(const Json& json) {
   return {.status = 200, .body = json::print(json)};

@@ -1,5 +1,3 @@
-#include "proxy/http/switch_routes.h"
-
 #include <algorithm>
 #include <atomic>
 #include <memory>
@@ -10,6 +8,7 @@
 #include "common/resources/work_queue.h"
 #include "common/strings/text.h"
 #include "proxy/http/own_routes.h"
+#include "proxy/http/routes.h"
 
 namespace barnabas::proxy {
 namespace {

@@ -13,9 +13,8 @@
 #include "security/sasl/jaas.h"
 #include "security/sasl/plain.h"
 #include "security/sasl/scram.h"
-#include "security/tls/java_key_store.h"
 #include "security/tls/pem.h"
-#include "security/tls/pkcs12_store.h"
+#include "security/tls/store_content.h"
 #include "security/tls/subject.h"
 
 namespace {

@@ -1,5 +1,3 @@
-#include "security/sasl/gssapi_client.h"
-
 #include <array>
 #include <deque>
 #include <thread>
@@ -11,6 +9,7 @@
 #include "security/kerberos/identity.h"
 #include "security/kerberos/service_name.h"
 #include "security/kerberos/ticket_cache.h"
+#include "security/sasl/gssapi_logins.h"
 
 namespace barnabas::security {
 namespace {

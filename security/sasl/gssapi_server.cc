@@ -1,11 +1,10 @@
-#include "security/sasl/gssapi_server.h"
-
 #include <array>
 #include <utility>
 
 #include "common/strings/text.h"
 #include "security/kerberos/context.h"
 #include "security/kerberos/identity.h"
+#include "security/sasl/gssapi_logins.h"
 
 namespace barnabas::security {
 namespace {

@@ -8,8 +8,7 @@
 #include "common/bytes.h"
 #include "common/strings/text.h"
 #include "security/java_properties.h"
-#include "security/sasl/gssapi_client.h"
-#include "security/sasl/gssapi_server.h"
+#include "security/sasl/gssapi_logins.h"
 
 // The library loses a little memory when a keytab lacks a key.
 extern "C" const char* __lsan_default_suppressions() {  // NOLINT: the sanitizer's name

@@ -1,5 +1,3 @@
-#include "security/tls/java_key_store.h"
-
 #include <openssl/err.h>
 #include <openssl/sha.h>
 
@@ -9,6 +7,7 @@
 
 #include "common/strings/text.h"
 #include "security/tls/openssl.h"
+#include "security/tls/store_content.h"
 
 namespace barnabas::security {
 namespace {

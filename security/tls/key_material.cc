@@ -9,9 +9,8 @@
 #include "common/encoding/text_encoding.h"
 #include "common/settings/file_reader.h"
 #include "common/strings/text.h"
-#include "security/tls/java_key_store.h"
 #include "security/tls/pem.h"
-#include "security/tls/pkcs12_store.h"
+#include "security/tls/store_content.h"
 
 namespace barnabas::security {
 namespace {

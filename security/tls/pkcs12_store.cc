@@ -1,5 +1,3 @@
-#include "security/tls/pkcs12_store.h"
-
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
@@ -7,6 +5,7 @@
 
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
+#include "security/tls/store_content.h"
 
 namespace barnabas::security {
 namespace {

@@ -13,11 +13,9 @@ namespace {
 constexpr std::string_view kBrokerDescription =
     "State and changes of a broker. Paths under /v3 have the names and resources of the Confluent REST API; "
     "paths under /barnabas/v1 are additions of Barnabas. Changes need a bearer token: the value of the "
-    "setting "
-    "admin.token or, if it is not set, the content of the file admin.token in the broker's data directory. "
-    "If "
-    "the setting is set, other machines need the token for reading as well, except for health, metrics and "
-    "this document.";
+    "setting admin.token or, if it is not set, the content of the file admin.token in the broker's data "
+    "directory. If the setting is set, other machines need the token for reading as well, except for health, "
+    "metrics and this document.";
 
 Json reference(std::string_view schema) {
   return {{"$ref", concat("#/components/schemas/", schema)}};

@@ -8,8 +8,7 @@ namespace {
 
 constexpr std::string_view kConfigFields =
     "name:string! value:string!? is_default:boolean! is_read_only:boolean! is_sensitive:boolean! "
-    "source:string! "
-    "synonyms:ConfigSynonymData[]!";
+    "source:string! synonyms:ConfigSynonymData[]!";
 
 constexpr std::string_view kAclFields =
     "resource_type:string! resource_name:string! pattern_type:string! principal:string! host:string! "
@@ -95,8 +94,7 @@ constexpr SchemaRow kSchemas[] = {
     {"DeletedAclDataList", "The entries that were deleted.", "data:AclData[]!"},
     {"CreateAclRequestData",
      "An access control entry to create. An entry that was read from this cluster may keep kind, metadata "
-     "and "
-     "cluster_id.",
+     "and cluster_id.",
      kAclFields, false, "kind:string metadata:map cluster_id:string"},
     {"CreateAclRequestDataList", "Access control entries to create, all or none.",
      "data:CreateAclRequestData[]!"},
@@ -114,22 +112,19 @@ constexpr SchemaRow kSchemas[] = {
     {"ConsumerDataList", "Members.", "kind:string! metadata:CollectionMetadata! data:ConsumerData[]!"},
     {"ConsumerAssignmentData", "A partition that a member reads.",
      "consumer_group_id:string! consumer_id:string! topic_name:string! partition_id:integer! "
-     "partition:Relationship! "
-     "lag:Relationship!",
+     "partition:Relationship! lag:Relationship!",
      true},
     {"ConsumerAssignmentDataList", "Partitions of a member.",
      "kind:string! metadata:CollectionMetadata! data:ConsumerAssignmentData[]!"},
     {"ConsumerLagData", "The lag of a group in a partition; null while that has no leader.",
      "consumer_group_id:string! topic_name:string! partition_id:integer! current_offset:int64! "
-     "log_end_offset:int64!? "
-     "lag:int64!? consumer_id:string! instance_id:string? client_id:string!",
+     "log_end_offset:int64!? lag:int64!? consumer_id:string! instance_id:string? client_id:string!",
      true},
     {"ConsumerLagDataList", "Lags.", "kind:string! metadata:CollectionMetadata! data:ConsumerLagData[]!"},
     {"ConsumerGroupLagSummaryData", "The largest lag of a partition and the sum of all lags.",
      "consumer_group_id:string! max_lag_consumer_id:string! max_lag_instance_id:string? "
-     "max_lag_client_id:string! "
-     "max_lag_topic_name:string! max_lag_partition_id:integer! max_lag:int64! total_lag:int64! "
-     "max_lag_consumer:Relationship! max_lag_partition:Relationship!",
+     "max_lag_client_id:string! max_lag_topic_name:string! max_lag_partition_id:integer! max_lag:int64! "
+     "total_lag:int64! max_lag_consumer:Relationship! max_lag_partition:Relationship!",
      true},
     {"ShareGroupTopicPartitionData", "A partition for which a share group has a state.",
      "topic_name:string! partition_id:integer! partition:Relationship!", true},
@@ -200,12 +195,10 @@ constexpr SchemaRow kSchemas[] = {
      "size:int64! type:string! schema_id:integer"},
     {"ProduceResponse", "The position of an appended record (error_code 200), or the error.",
      "error_code:integer! message:string cluster_id:string topic_name:string partition_id:integer "
-     "offset:int64 "
-     "timestamp:datetime key:ProduceResponseData value:ProduceResponseData"},
+     "offset:int64 timestamp:datetime key:ProduceResponseData value:ProduceResponseData"},
     {"ProduceBatchRequestEntry", "A record of a batch.",
      "id:string! partition_id:integer headers:ProduceRequestHeader[] key:ProduceRequestData "
-     "value:ProduceRequestData "
-     "timestamp:datetime"},
+     "value:ProduceRequestData timestamp:datetime"},
     {"ProduceBatchRequest", "Records to append.", "entries:ProduceBatchRequestEntry[]!"},
     {"ProduceBatchSuccess", "The position of an appended record of a batch.",
      "id:string! cluster_id:string topic_name:string partition_id:integer offset:int64 timestamp:datetime "
@@ -222,15 +215,13 @@ constexpr SchemaRow kSchemas[] = {
      "schema_id:integer guid:string type:string message:string is_guessed:boolean error:string"},
     {"RecordData", "A record; the formats say how key and value are shown: text, json or base64.",
      "partition_id:integer! offset:int64! timestamp:datetime! timestamp_type:string! is_aborted:boolean "
-     "key:any! key_format:string!? "
-     "value:any! value_format:string!? key_schema:UsedSchema value_schema:UsedSchema "
-     "headers:RecordHeaderData[]! fields:map"},
+     "key:any! key_format:string!? value:any! value_format:string!? key_schema:UsedSchema "
+     "value_schema:UsedSchema headers:RecordHeaderData[]! fields:map"},
     {"RecordPartitionData", "The offsets of a partition that was read; next_offset is where to continue.",
      "partition_id:integer! earliest_offset:int64! latest_offset:int64! next_offset:int64!"},
     {"RecordDataList",
      "Records by time, then partition; each partition keeps its offset order. partition_id and the offsets "
-     "are "
-     "null if several partitions were read.",
+     "are null if several partitions were read.",
      "kind:string! metadata:CollectionMetadata! topic_name:string! partition_id:integer!? "
      "earliest_offset:int64!? latest_offset:int64!? next_offset:int64!? partitions:RecordPartitionData[]! "
      "data:RecordData[]!"},
@@ -245,8 +236,7 @@ constexpr SchemaRow kSchemas[] = {
      "A record with its stored bytes, as text or base64; an import also takes json. It ignores offset, "
      "timestamp_type, fields and what was decoded.",
      "partition_id:integer? offset:int64? timestamp:scalar? timestamp_type:string? is_aborted:boolean? "
-     "key:any "
-     "key_format:string? key_decoded:any value:any value_format:string? value_decoded:any "
+     "key:any key_format:string? key_decoded:any value:any value_format:string? value_decoded:any "
      "headers:RecordLineHeader[]? fields:map"},
     {"RecordImportData", "The records that were written or, in a dry run, would be; and those left out.",
      "kind:string! topic_name:string! dry_run:boolean! records_count:integer! aborted_count:integer!"},
@@ -255,8 +245,7 @@ constexpr SchemaRow kSchemas[] = {
      "dry_run:boolean"},
     {"RecordCopyData",
      "One page of a copy. The cursor is null after the last one. first_cursor repeats the copy from this "
-     "page "
-     "on, without later records.",
+     "page on, without later records.",
      "kind:string! topic_name:string! dry_run:boolean! records_count:integer! cursor:string!? "
      "first_cursor:string! searched_offsets:int64! total_offsets:int64! hidden_offsets:int64! "
      "decoding_error:string!?"},
@@ -407,8 +396,7 @@ constexpr SchemaRow kSchemas[] = {
     {"TopicDetails", "A topic with its partitions.", kOfTopicSummary, true, "partitions:PartitionSummary[]!"},
     {"GroupSummary",
      "A group. Its lag is null without partitions, or while one has no leader. lag_without_offset is the "
-     "part in "
-     "partitions without an offset within the log. lag_ms is the age of the oldest unread record.",
+     "part in partitions without an offset within the log. lag_ms is the age of the oldest unread record.",
      kOfGroupSummary, false, "lag_ms:int64!? coordinator_id:integer! topics:string[]!"},
     {"GroupSummaryList", "Groups. total_count is for all pages.", "total_count:integer! data:GroupSummary[]!",
      false, kOfList},
@@ -437,8 +425,7 @@ constexpr SchemaRow kSchemas[] = {
     {"Findings",
      "Problems, errors first. node_id has answered; observing_node_ids have told about their clients.",
      "node_id:integer!? observing_node_ids:integer[]! observed_seconds:integer! omitted_count:integer! "
-     "unchecked:FailedCheck[]! "
-     "data:Finding[]!",
+     "unchecked:FailedCheck[]! data:Finding[]!",
      true},
 };
 

@@ -10,7 +10,6 @@
 #include "services/admin/cluster/sampling/watch.h"
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/routes/operations/transactions.h"
-#include "services/doctor/client_rules.h"
 #include "services/doctor/rules.h"
 
 namespace barnabas::services::doctor {

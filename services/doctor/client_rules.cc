@@ -1,5 +1,3 @@
-#include "services/doctor/client_rules.h"
-
 #include <algorithm>
 #include <set>
 #include <tuple>
@@ -7,6 +5,7 @@
 #include "common/strings/text.h"
 #include "protocol/error_code.h"
 #include "security/operation.h"
+#include "services/doctor/rules.h"
 #include "services/doctor/wording.h"
 
 namespace barnabas::services::doctor {
@@ -34,8 +33,7 @@ constexpr ListenerMistake kListenerMistakes[] = {
     {Kind::kUnexpectedLogin, "wrong-protocol", "A client uses SASL on listener ", ", which has none.",
      "The broker refused its SASL handshake.",
      "Set the client's security.protocol to that of the listener, PLAINTEXT or SSL. Or give the client the "
-     "port "
-     "of a listener with SASL."},
+     "port of a listener with SASL."},
     {Kind::kMissingLogin, "wrong-protocol", "A client does not log in on listener ", ", which needs SASL.",
      "The broker got a request before a login, and closed the connection.",
      "Set the client's security.protocol to that of the listener, SASL_PLAINTEXT or SASL_SSL, and give it a "
@@ -142,8 +140,7 @@ std::optional<Finding> refused_member(const ClientEvent& event) {
                        ? "The newer one has fenced the older one."
                        : "The older one still has the id, so the newer one cannot join.",
                    "Give each consumer that runs at the same time its own group.instance.id. Start a "
-                   "replacement only after the "
-                   "older one has left, or its session has timed out.");
+                   "replacement only after the older one has left, or its session has timed out.");
   if (error == kInvalidSessionTimeout)
     return finding(
         " refuses a member for its session timeout.", concat("The client asks for ", event.detail, " ms."),

@@ -467,10 +467,8 @@ Findings lost_records(const GroupFacts& facts) {
              "Retention or an administrator has moved the start of the log past the group's position, by ",
              counted(sums.first, "offset"), " in ", counted(sums.second, "partition"), "."),
          .cure = "The group cannot get these records any more, and continues as its auto.offset.reset says. "
-                 "Raise "
-                 "the topic's retention.ms or retention.bytes, or let the group read sooner. If you do not "
-                 "need the "
-                 "group any more, delete it.",
+                 "Raise the topic's retention.ms or retention.bytes, or let the group read sooner. If you do "
+                 "not need the group any more, delete it.",
          .topic = topic,
          .group = id,
          .causes = {{.check = "failing-consumer", .group = id},

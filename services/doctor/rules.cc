@@ -55,8 +55,7 @@ Finding dead_broker(std::int32_t broker_id, const std::optional<client::Address>
               " It has ", counted(replicas, "replica"), "."),
           .cure =
               "Start the broker. If it runs, read its log: it may still be starting, or not reach the "
-              "controller. "
-              "To remove it for good, reassign its replicas and run kafka-cluster unregister.",
+              "controller. To remove it for good, reassign its replicas and run kafka-cluster unregister.",
           .broker_id = broker_id};
 }
 

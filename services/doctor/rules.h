@@ -5,11 +5,13 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <span>
 #include <string>
 
+#include "common/monitoring/client_events.h"
 #include "protocol/messages/describe_quorum_response.h"
 #include "services/admin/cluster/damaged_replica.h"
 #include "services/admin/cluster/sampling/history.h"
@@ -60,5 +62,13 @@ struct OpenTransaction {
 };
 std::optional<Finding> blocking_transaction(const OpenTransaction& open, std::int64_t now_ms,
                                             std::int64_t patience_ms);
+
+Findings missed_addresses(std::span<const ClientEvent> events, std::int64_t now_ms);
+
+// One finding for each mistake of the last 15 minutes, however many clients have made it on however many
+// brokers. It is an error for a minute after its last occurrence. `events`: the oldest first.
+// `size_limits`: the present max.message.bytes of the topics with refused records that still exist.
+Findings refused_clients(std::span<const ClientEvent> events,
+                         const std::map<std::string, std::int64_t>& size_limits, std::int64_t now_ms);
 
 }  // namespace barnabas::services::doctor

@@ -4,7 +4,7 @@
 
 #include "common/encoding/json.h"
 #include "services/admin/scan/condition.h"
-#include "services/admin/scan/message_pack.h"
+#include "services/admin/scan/formats.h"
 #include "services/admin/scan/text_search.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

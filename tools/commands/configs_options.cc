@@ -112,9 +112,8 @@ void parse_changes(std::string_view text, std::map<std::string, std::string>& se
     const auto pair = split_outside(part, '=');
     if (pair.size() != 2) {
       refuse(
-          "Invalid entity config: all configs to be added must be in the format "
-          "\"key=val\" "
-          "or  \"key=[val1,val2]\" to group values which contain commas.");
+          "Invalid entity config: all configs to be added must be in the format \"key=val\" or  "
+          "\"key=[val1,val2]\" to group values which contain commas.");
     }
     std::string value(pair[1]);
     std::erase_if(value, [](char letter) { return letter == '[' || letter == ']'; });

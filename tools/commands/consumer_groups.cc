@@ -58,10 +58,9 @@ void check_reset(const Options& options) {
   if (!options.has("dry-run") && !options.has("execute")) {
     print_error_line(
         "WARN: No action will be performed as the --execute option is missing. In version 5.0, this command "
-        "will "
-        "require either --dry-run or --execute to be specified. You should add the --dry-run option "
-        "explicitly if "
-        "you are scripting this command and want to keep the current default behavior without prompting.");
+        "will require either --dry-run or --execute to be specified. You should add the --dry-run option "
+        "explicitly if you are scripting this command and want to keep the current default behavior without "
+        "prompting.");
   }
   check_groups(options, "reset-offsets");
   forbid_several(options, kScenarios);

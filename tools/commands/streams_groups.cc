@@ -12,8 +12,6 @@
 namespace barnabas::tools {
 namespace {
 
-using protocol::ErrorCode;
-
 constexpr std::string_view kStreamsStates[] = {"Stable",    "Dead",        "Empty",
                                                "Assigning", "Reconciling", "NotReady"};
 

@@ -1,4 +1,4 @@
-#include "broker/configs/java_classes.h"
+#include "broker/configs/static_checks.h"
 
 #include "broker/options/all_options.h"
 #include "common/strings/text.h"

@@ -1,4 +1,4 @@
-#include "broker/metrics/damage_metrics.h"
+#include "broker/metrics/writers.h"
 
 #include "common/strings/text.h"
 

@@ -1,4 +1,4 @@
-#include "broker/metrics/transaction_metrics.h"
+#include "broker/metrics/writers.h"
 
 #include "common/strings/text.h"
 

@@ -1,4 +1,3 @@
-#include "broker/options/configuration_page.h"
 
 #include <fstream>
 #include <sstream>

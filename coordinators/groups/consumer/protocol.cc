@@ -56,8 +56,7 @@ std::optional<MemberReply> refuse(const HeartbeatCommand& command, const Setting
     }
     if (!command.topics && !command.regex) {
       return invalid(
-          "Either SubscribedTopicNames or SubscribedTopicRegex must "
-          "be non-null when (re-)joining.");
+          "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.");
     }
   } else if (epoch == kStaticLeaveEpoch) {
     if (!command.instance_id) return invalid("InstanceId can't be null.");

@@ -11,7 +11,6 @@
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/paging/committed_records.h"
 #include "services/admin/cluster/paging/record_reader.h"
-#include "services/admin/cluster/paging/record_search.h"
 #include "services/admin/cluster/topics.h"
 
 namespace barnabas::services::cluster {

@@ -15,9 +15,8 @@ inline constexpr QueryParameter kKeyFormat{"key", "string", "How keys are shown;
 inline constexpr QueryParameter kValueFormat{
     "value", "string",
     "How values are shown: text, json or base64; or decoded: auto, schema, plain, long, integer, double, "
-    "uuid "
-    "or msgpack. With _text after one of these, the JSON is a string. By default text, but auto with 'where' "
-    "or 'fields'."};
+    "uuid or msgpack. With _text after one of these, the JSON is a string. By default text, but auto with "
+    "'where' or 'fields'."};
 inline constexpr QueryParameter kWithAborted{
     "aborted", "boolean", "Whether records of aborted transactions are included, with is_aborted."};
 inline constexpr QueryParameter kFilterText{"text", "string",

@@ -10,7 +10,6 @@
 #include "common/strings/text.h"
 #include "serde/framing.h"
 #include "services/admin/cluster/topics.h"
-#include "services/admin/scan/message_pack.h"
 
 namespace barnabas::services::scan {
 namespace {

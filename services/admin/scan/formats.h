@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "common/bytes.h"
+#include "common/result.h"
 #include "services/admin/model.h"
 
 namespace barnabas::services::scan {
@@ -21,5 +23,11 @@ void decode_as(Decoding decoding, Buffer& bytes, std::optional<UsedSchema>& used
 void decode_by_guess(Buffer& bytes, std::optional<UsedSchema>& used);
 // Changes nothing unless the query has Decoding::kAuto and names the topic of a coordinator.
 void decode_internal(Record& record, const RecordQuery& query);
+
+// MessagePack as JSON.
+// Exactly one value, with at most 60 levels. Binary data becomes base64, a timestamp ISO 8601, and another
+// extension {"type": 1, "data": base64}. Keys, NaN and the infinities become strings. The error is a
+// sentence.
+Result<std::string, std::string> message_pack_json(ByteView bytes);
 
 }  // namespace barnabas::services::scan

@@ -1,5 +1,3 @@
-#include "services/admin/scan/message_pack.h"
-
 #include <bit>
 #include <cmath>
 
@@ -10,6 +8,7 @@
 #include "common/strings/text.h"
 #include "serde/java_json.h"
 #include "serde/schema.h"
+#include "services/admin/scan/formats.h"
 
 namespace barnabas::services::scan {
 namespace {

@@ -1,4 +1,4 @@
-#include "services/admin/cluster/paging/record_search.h"
+#include "services/admin/cluster/paging/record_reader.h"
 
 #include <gtest/gtest.h>
 

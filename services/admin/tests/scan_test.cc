@@ -5,7 +5,6 @@
 #include "services/admin/scan/fields.h"
 #include "services/admin/scan/formats.h"
 #include "services/admin/scan/lines.h"
-#include "services/admin/scan/message_pack.h"
 #include "services/admin/scan/text_search.h"
 
 namespace barnabas::services::scan {

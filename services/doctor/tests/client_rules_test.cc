@@ -1,4 +1,4 @@
-#include "services/doctor/client_rules.h"
+#include "services/doctor/rules.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -22,4 +22,10 @@ Result<RecordPage, ClusterError> read_page(std::span<const ReadablePartition> lo
 // The last of all partitions of a topic, which are merged. The error says that there are too many.
 Result<std::int32_t, ClusterError> last_merged_partition(std::size_t partitions);
 
+// As read_page(), for a query with a search. Each log is searched between its start offset and its last
+// stable offset. The part before a partition's next offset is done or, with the newest first, the part
+// from there on. Every page makes progress. Its last record may exceed `max_bytes`.
+Result<RecordPage, ClusterError> search_page(std::span<const ReadablePartition> logs,
+                                             const RecordQuery& query);
+
 }  // namespace barnabas::services::cluster

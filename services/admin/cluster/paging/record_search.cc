@@ -1,10 +1,9 @@
-#include "services/admin/cluster/paging/record_search.h"
-
 #include <algorithm>
 #include <map>
 
 #include "common/resources/large_work.h"
 #include "services/admin/cluster/paging/record_place.h"
+#include "services/admin/cluster/paging/record_reader.h"
 
 namespace barnabas::services::cluster {
 namespace {
