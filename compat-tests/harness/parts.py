@@ -30,7 +30,7 @@ PARTS = {
     "rest-proxy": Part("rest_proxy/tests", "barnabas kafka chroot cluster",
                        "the REST Proxy, in a broker and beside every layout", jobs=2),
     "manual": Part("manual/tests", "barnabas kafka-python chroot cluster compose",
-                   "the commands of start.md, and the messages of troubleshooting.md", jobs=2),
+                   "the commands of the guide, and the messages of troubleshooting.md", jobs=2),
     # Clients and tools.
     "clients": Part("clients/tests", "clients", "librdkafka's C and C++ API", jobs=2),
     "tools": Part("tools/tests", "barnabas kafka",

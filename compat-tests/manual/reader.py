@@ -1,4 +1,4 @@
-"""Follows docs/start.md as a reader does, with the program that is already built."""
+"""Follows docs/guide/start.md as a reader does, with the program that is already built."""
 import contextlib
 import os
 import re
@@ -14,7 +14,7 @@ from harness.broker import PROGRAM, ROOT, run
 from harness.waiting import wait
 from manual.pages import is_in_a_line, is_whole_output
 
-PAGE = (ROOT / "docs/start.md").read_text()
+PAGE = (ROOT / "docs/guide/start.md").read_text()
 # What the reader acts on: a fenced block, a link to the console, and the request to stop the broker.
 ACTION = re.compile(r"^```(?P<kind>\w+)\n(?P<text>.*?)^```|<(?P<link>http://[^>]+)>|Press\sCtrl-C",
                     re.MULTILINE | re.DOTALL)

@@ -12,13 +12,14 @@ PEERS_PYTHON = ROOT / "build/proxy-peers/bin/python"  # has kafka-python and AWS
 
 
 def examples(heading: str, replaced: Mapping[str, object], file: str = "proxy-operations.md") -> list[str]:
-    """The indented blocks of a section, with the addresses and paths of the test."""
+    """The fenced or else the indented blocks of a section, with the addresses and paths of the test."""
     page = (ROOT / "docs" / file).read_text()
     section = page.split(f"# {heading}\n")[1].split("\n#")[0]
     for shown, used in replaced.items():
         assert shown in section, f"'{heading}' does not show {shown}"
         section = section.replace(shown, str(used))
-    return [textwrap.dedent(block) for block in re.findall(r"(?:^    .*\n)+", section, re.MULTILINE)]
+    fenced = re.findall(r"^```\w+\n(.*?)^```", section, re.MULTILINE | re.DOTALL)
+    return [textwrap.dedent(block) for block in fenced or re.findall(r"(?:^    .*\n)+", section, re.MULTILINE)]
 
 
 class ProxyWithFile(Proxy):

@@ -1,4 +1,4 @@
-"""A proxy with the settings of docs/proxy-switch.md, and two mirrors."""
+"""A proxy with the settings of docs/guide/proxy.md, and two mirrors."""
 import contextlib
 import subprocess
 from collections.abc import Iterator, Mapping
@@ -13,7 +13,7 @@ from harness.layouts import TOKEN
 from harness.waiting import eventually, wait
 from proxy.manual import ProxyWithFile, examples
 
-PAGE = "proxy-switch.md"
+PAGE = "guide/proxy.md"
 MIRROR_VERSION = "4.3.1"  # as in dev.d/verbs/compat
 MIRROR_HOME = ROOT / f"build/mirror-maker-{MIRROR_VERSION}"
 

@@ -1,4 +1,4 @@
-"""The stack of docs/start.md on a Docker engine. manual/tests runs the whole page without an engine."""
+"""The stack of docs/guide/start.md on a Docker engine. manual/tests runs the whole page without an engine."""
 from drop_in.docker import NETWORK
 from harness.broker import free_ports
 from manual.reader import Reader, step

@@ -1,4 +1,4 @@
-"""The compose file of docs/tiered-storage.md, and the command below it."""
+"""The compose file of docs/tiered-storage.md."""
 import re
 
 from drop_in.docker import NETWORK, docker
@@ -7,7 +7,7 @@ from harness.waiting import wait
 
 
 def test_the_compose_file_of_the_manual(tmp_path, containers, stack):
-    page = (ROOT / "docs/tiered-storage.md").read_text().replace("\\\n", "")
+    page = (ROOT / "docs/tiered-storage.md").read_text()
     text = re.search(r"```yaml\n(.*?)```", page, re.DOTALL)[1]
     file = tmp_path / "compose.yml"
     # The clients run in the container, so the host's port may be in use.
@@ -24,7 +24,7 @@ def test_the_compose_file_of_the_manual(tmp_path, containers, stack):
     stack.callback(compose, "down", "--volumes")
     stack.callback(lambda: print(compose("logs", "--tail", "20")))
     compose("up", "-d")
-    compose("exec", "-T", *re.search(r"docker compose exec (.*)", page)[1].split())
+    tool("kafka-topics --create --config remote.storage.enable=true")
     tool("kafka-configs --alter --add-config local.retention.ms=1")
     tool("kafka-console-producer", b"old\n")
     wait("the record is copied", lambda: "events:0:0" in tool("kafka-get-offsets --time latest-tiered"),

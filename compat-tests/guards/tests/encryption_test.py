@@ -64,7 +64,7 @@ def topic(direct, name):
 
 @pytest.fixture
 def keys(tmp_path):
-    run("sh", "-c", shown("Make a key", tmp_path))
+    (tmp_path / "keys.properties").write_text(key_line("shop.1"))
     return tmp_path / "keys.properties"
 
 

@@ -116,8 +116,8 @@ describe("orders", () => {
 JUNIT = "junit-platform-console-standalone"
 
 
-def copy_example(name, folder):
-    text = (ROOT / "docs/testing.md").read_text()
+def copy_example(name, folder, page="docs/testing.md"):
+    text = (ROOT / page).read_text()
     (folder / name).write_text(re.search(rf"```\w+\n((#|//) {name}\n.*?)```", text, re.DOTALL)[1])
 
 
@@ -156,14 +156,14 @@ def test_the_wheel_runs_tests(tmp_path, note, count):
     run("strip", PROGRAM, "-o", installation / "bin/barnabas")
     wheel = run(sys.executable, ROOT / "dev.d/packaging/wheel.py", installation, tmp_path).strip()
     run(sys.executable, "-m", "pip", "install", "--no-index", "--target", site, wheel)
-    copy_example("test_orders.py", project)
+    copy_example("test_orders.py", project, "docs/guide/develop.md")
     (project / "test_many.py").write_text(PYTHON.replace("COUNT", str(count)))
     (project / "seed.json").write_text('{"topics": {"seeded": {"records": ["a"]}}}')
     (project / "pytest.ini").write_text("[pytest]\naddopts = --strict-markers\n")
     (tmp_path / "tmp").mkdir()
     output = run_in(project, sys.executable, "-m", "pytest", "-q", PYTHONPATH=str(site),
                     TMPDIR=str(tmp_path / "tmp"))
-    assert f"{count + 7} passed" in output and not list((tmp_path / "tmp").glob("barnabas-*"))
+    assert f"{count + 6} passed" in output and not list((tmp_path / "tmp").glob("barnabas-*"))
     note(output.splitlines()[-1])
     killed = "import barnabas, time; kafka = barnabas.Kafka(); print(flush=True); time.sleep(60)"
     leaves_nothing(project, [sys.executable, "-c", killed], signal.SIGKILL, PYTHONPATH=str(site))

@@ -1,0 +1,51 @@
+"""The commands of docs/guide with their output, and the links of the manual."""
+import re
+
+import pytest
+
+from harness.broker import ROOT
+from manual.guide import BLOCK, GUIDE, Terminal, blocks_of
+
+pytestmark = pytest.mark.quick
+PAGES = {path.stem: path.read_text() for path in sorted(GUIDE.glob("*.md"))}
+# start_test.py follows the tutorial. Each section of recover.md begins with a situation of its own.
+WALKS = {name: text for name, text in PAGES.items() if name not in {"start", "recover"}} | {
+    "-".join(re.findall(r"\w+", section.splitlines()[0].lower())): section
+    for section in PAGES["recover"].split("\n## ")}
+
+
+@pytest.mark.parametrize("name", WALKS)
+def test_the_commands_print_what_the_guide_shows(tmp_path, name):
+    with Terminal(tmp_path) as terminal:
+        terminal.follow(WALKS[name])
+
+
+@pytest.mark.parametrize("text", ["```bash\nfalse\ntrue\n```", "```bash\necho a\n```\n```text\nb\n```",
+                                  "<!-- exit code: 1 -->\n```bash\ntrue\n```"])
+def test_a_wrong_result_is_noticed(tmp_path, text):
+    with Terminal(tmp_path) as terminal, pytest.raises(AssertionError, match="the page shows"):
+        terminal.follow(text)
+
+
+@pytest.mark.parametrize("name", PAGES)
+def test_each_block_is_run_or_has_a_reason(name):
+    assert not re.findall(r"^    .*|.*```.*|<!--.*", BLOCK.sub("", PAGES[name]), re.MULTILINE)
+    for block in blocks_of(PAGES[name]):
+        assert block.notes.get("not run") != "", block.text
+        if "run by" in block.notes:
+            assert f"guide/{name}.md" in (ROOT / "compat-tests" / block.notes["run by"]).read_text()
+
+
+def anchors_of(page):
+    headings = re.findall(r"^#+ (.*)", BLOCK.sub("", page.read_text()), re.MULTILINE)
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def test_each_link_has_its_target():
+    broken = []
+    for page in [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]:
+        for file, anchor in re.findall(r"\]\(([\w./-]*)(?:#([\w-]+))?\)", page.read_text()):
+            target = page.parent / file if file else page
+            if not target.exists() or (anchor and anchor not in anchors_of(target)):
+                broken.append(f"{page.relative_to(ROOT)}: {file}#{anchor}")
+    assert not broken, "\n".join(broken)
