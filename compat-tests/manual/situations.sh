@@ -62,6 +62,15 @@ a_full_disk() {
   one_broker
   tool topics --create --topic orders --config segment.bytes=1048576
   until [ -s data/barnabas.reserve ]; do sleep 0.1; done
+  fill_the_disk
+}
+
+one_segment_fills_the_disk() {
+  tool configs --alter --topic orders --delete-config segment.bytes,retention.bytes
+  fill_the_disk
+}
+
+fill_the_disk() {
   tool producer-perf-test --topic orders --num-records 300 --record-size 100000 --throughput -1 \
     --producer-props retries=0 enable.idempotence=false || true
   until grep 'is full' broker.log; do sleep 0.1; done
@@ -83,12 +92,9 @@ a_group_at_offset_1() {
 an_old_controller() {
   local voters=1@127.0.0.1:9093
   node 1 controller $voters
-  ready 1
-  stop 1
-  cp -a data-1 backup
-  node 1 controller $voters
   node 2 broker $voters
-  ready 2
+  ready 1 2
+  cp -a data-1 backup
   barnabas topics --bootstrap-server 127.0.0.2:9092 --create --topic orders
   stop 2
   stop 1

@@ -19,7 +19,8 @@ def examples(heading: str, replaced: Mapping[str, object], file: str = "proxy-op
         assert shown in section, f"'{heading}' does not show {shown}"
         section = section.replace(shown, str(used))
     fenced = re.findall(r"^```\w+\n(.*?)^```", section, re.MULTILINE | re.DOTALL)
-    return [textwrap.dedent(block) for block in fenced or re.findall(r"(?:^    .*\n)+", section, re.MULTILINE)]
+    indented = re.findall(r"(?:^    .*\n)+", section, re.MULTILINE)
+    return fenced or [textwrap.dedent(block) for block in indented]
 
 
 class ProxyWithFile(Proxy):

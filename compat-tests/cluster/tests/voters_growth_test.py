@@ -1,4 +1,4 @@
-"""Empty nodes are added to a cluster with the settings of docs/cluster.md."""
+"""Empty nodes are added to a cluster with the steps of docs/guide/operate.md."""
 import shutil
 
 import pytest

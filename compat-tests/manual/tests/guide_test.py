@@ -6,20 +6,22 @@ import pytest
 from harness.broker import ROOT
 from manual.guide import BLOCK, GUIDE, Terminal, blocks_of
 
-pytestmark = pytest.mark.quick
 PAGES = {path.stem: path.read_text() for path in sorted(GUIDE.glob("*.md"))}
 # start_test.py follows the tutorial. Each section of recover.md begins with a situation of its own.
 WALKS = {name: text for name, text in PAGES.items() if name not in {"start", "recover"}} | {
     "-".join(re.findall(r"\w+", section.splitlines()[0].lower())): section
     for section in PAGES["recover"].split("\n## ")}
+SLOW = {"the-controllers-have-lost-metadata", "the-whole-cluster-is-lost"}  # they wait for timeouts
 
 
-@pytest.mark.parametrize("name", WALKS)
+@pytest.mark.parametrize("name", [pytest.param(name, marks=() if name in SLOW else pytest.mark.quick)
+                                  for name in WALKS])
 def test_the_commands_print_what_the_guide_shows(tmp_path, name):
     with Terminal(tmp_path) as terminal:
         terminal.follow(WALKS[name])
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("text", ["```bash\nfalse\ntrue\n```", "```bash\necho a\n```\n```text\nb\n```",
                                   "<!-- exit code: 1 -->\n```bash\ntrue\n```"])
 def test_a_wrong_result_is_noticed(tmp_path, text):
@@ -27,6 +29,7 @@ def test_a_wrong_result_is_noticed(tmp_path, text):
         terminal.follow(text)
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("name", PAGES)
 def test_each_block_is_run_or_has_a_reason(name):
     assert not re.findall(r"^    .*|.*```.*|<!--.*", BLOCK.sub("", PAGES[name]), re.MULTILINE)
@@ -41,6 +44,7 @@ def anchors_of(page):
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
+@pytest.mark.quick
 def test_each_link_has_its_target():
     broken = []
     for page in [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]:

@@ -1,4 +1,4 @@
-"""docs/guide/start.md from its first line to its last, in a network of its own and without a Docker engine."""
+"""docs/guide/start.md from top to bottom, in a network of its own and without a Docker engine."""
 import json
 import shlex
 

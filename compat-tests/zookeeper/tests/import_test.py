@@ -179,7 +179,7 @@ def test_import_of_one_broker(old_stack, version):
     write(stack, "unwanted", "two hours ahead", timestamp=int(time.time() + 7200) * 1000)
     assert stack.kafka_nodes() == nodes
 
-    # The steps of docs/zookeeper.md that remove ZooKeeper.
+    # The steps of docs/guide/migrate.md that remove ZooKeeper.
     broker.stop()
     stack.zookeeper.stop()
     for key in ("zookeeper.connect", "barnabas.cluster.id"):
@@ -330,7 +330,7 @@ def test_import_is_refused(old_stack):
 
 
 def test_import_and_the_way_back(old_stack):
-    """The steps of docs/zookeeper.md, and a second import after them."""
+    """The steps of docs/guide/migrate.md, and a second import after them."""
     stack = old_stack(NEWEST, ALONE)
     broker = stack.swapped[1]
     stack.start()

@@ -99,7 +99,7 @@ def secured(tmp_path, stack, ids, replicas):
 
 @layouts
 def test_zookeeper_is_removed(secured, ids, replicas):
-    """The steps of docs/zookeeper.md."""
+    """The steps of docs/guide/migrate.md."""
     secured.stop_brokers()
     secured.zookeeper.stop()
     ports = dict(zip(ids if replicas > 1 else [1], free_ports(3), strict=False))
