@@ -12,7 +12,9 @@ pytestmark = [pytest.mark.quick, pytest.mark.xdist_group("fixed-ports")]
 BEFORE = """set -euo pipefail
 trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT
 """
-SECTIONS = re.split(r"^## ", (ROOT / "docs/security.md").read_text(), flags=re.MULTILINE)[1:]
+PAGE = (ROOT / "docs/security.md").read_text()
+GREET = re.search(r"^```sh\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)[1]
+SECTIONS = re.split(r"^## ", PAGE, flags=re.MULTILINE)[1:]
 RECIPES = {section.splitlines()[0]: block[1] for section in SECTIONS
            if (block := re.search(r"^```bash\n(.*?)^```", section, re.MULTILINE | re.DOTALL))}
 
@@ -21,7 +23,7 @@ RECIPES = {section.splitlines()[0]: block[1] for section in SECTIONS
 def test_recipe(tmp_path, heading):
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin/barnabas").symlink_to(PROGRAM.resolve())
-    (tmp_path / "recipe.sh").write_text(BEFORE + RECIPES[heading])
+    (tmp_path / "recipe.sh").write_text(BEFORE + GREET + RECIPES[heading])
     done = subprocess.run(["timeout", "-k", "5", "60", "bash", "recipe.sh"], cwd=tmp_path, text=True,
                           env={**os.environ, "PATH": f"{tmp_path}/bin:{os.environ['PATH']}"},
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, check=False)
