@@ -11,10 +11,10 @@ PAGES = {path.stem: path.read_text() for path in sorted(GUIDE.glob("*.md"))}
 WALKS = {name: text for name, text in PAGES.items() if name not in {"start", "recover"}} | {
     "-".join(re.findall(r"\w+", section.splitlines()[0].lower())): section
     for section in PAGES["recover"].split("\n## ")}
-SLOW = {"the-controllers-have-lost-metadata", "the-whole-cluster-is-lost"}  # they wait for timeouts
+QUICK = {*PAGES, "the-disk-is-full"}  # CI has no time for the other recoveries
 
 
-@pytest.mark.parametrize("name", [pytest.param(name, marks=() if name in SLOW else pytest.mark.quick)
+@pytest.mark.parametrize("name", [pytest.param(name, marks=pytest.mark.quick if name in QUICK else ())
                                   for name in WALKS])
 def test_the_commands_print_what_the_guide_shows(tmp_path, name):
     with Terminal(tmp_path) as terminal:
