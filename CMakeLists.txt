@@ -6,6 +6,9 @@ if(NOT DEFINED ENV{CXX} AND NOT CMAKE_CXX_COMPILER AND NOT CMAKE_TOOLCHAIN_FILE)
     set(CMAKE_CXX_COMPILER ${BARNABAS_CLANG} CACHE FILEPATH "The C++ compiler")
   endif()
 endif()
+# Without a preset, the program is optimized as in the preset "release".
+set(CMAKE_BUILD_TYPE Release CACHE STRING "Release or Debug")
+set(CMAKE_CXX_FLAGS_RELEASE -O2 CACHE STRING "The compiler's flags for Release")
 project(barnabas VERSION 0.2.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 23)

@@ -14,7 +14,7 @@ add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized> $<$<CXX_C
 add_compile_options($<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>)
 # g++ otherwise collects its garbage from 128 MB on, several times in each unit.
 add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
-# common/hashing/crc32c.cc checks for the CRC32C instruction at run time; nothing else needs more than x86-64 or ARMv8.0.
+# common/hashing/crc32c.cc checks for the CRC32C instruction at run time; the rest needs only x86-64 or ARMv8.0.
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
   add_compile_options(-fsigned-char) # as on x86-64, where most tests run
 endif()

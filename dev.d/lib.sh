@@ -88,6 +88,9 @@ need() {
   apt install -y --no-install-recommends $missing
 }
 
+# For find -regex: the folders of builds, data, git and editors.
+foreign_folders='\./\(build\|data\|cmake-build-.*\|\.git\|\.idea\|\.vscode\|\.venv\)'
+
 # python_tools FOLDER PACKAGE...: keeps a virtual environment with exactly these packages in FOLDER.
 python_tools() {
   local home=$1

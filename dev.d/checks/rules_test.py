@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests the layers test and the style test: what they accept and what they reject."""
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 
@@ -98,6 +99,14 @@ class Style(unittest.TestCase):
     def test_coroutines_are_refused(self):
         for line in ["co_await next();", "co_yield 1;", "co_return;"]:
             self.assertEqual(len(style_test.check_text("proxy/a.cc", line + "\n")), 1, line)
+
+    def test_folders_of_editors_and_builds_are_not_read(self):
+        own = [Path(".ci/run"), Path("storage/a.cc")]
+        with tempfile.TemporaryDirectory() as root:
+            for name in [*own, ".vscode/a.txt", ".idea/a.txt", "cmake-build-debug/a.h", "out/CMakeCache.txt"]:
+                Path(root, name).parent.mkdir()
+                Path(root, name).touch()
+            self.assertEqual(list(style_test.project_files(root)), own)
 
     def test_layers_need_a_readme(self):
         self.assertEqual(style_test.untold_folders({Path("storage/a.cc"), Path("storage/README.md")}), [])

@@ -3,6 +3,7 @@
 
     style_test.py ROOT
 """
+import os
 import re
 import sys
 from collections import Counter
@@ -21,7 +22,8 @@ COROUTINE = re.compile(r"\bco_(await|yield|return)\b")
 MAY_USE_UNCHECKED_LOCKS = {"compat-tests", "tests"}
 SOURCES = {".cc", ".h", ".cpp", ".py", ".sh", ".cmake", ".java", ".txt", ".yml"}
 LOOSE = ["dev", ".ci/run", "Dockerfile"]
-SKIPPED_FOLDERS = {"build", "data", ".git", "__pycache__"}
+SKIPPED_FOLDERS = {"build", "data", "__pycache__"}
+FOREIGN = re.compile(r"\.(?!ci$)|cmake-build-")
 TELLING = {".ci", "tests", "corpus"}  # their names are sufficient
 
 
@@ -47,12 +49,17 @@ def check_text(name, text):
     return problems
 
 
+def project_files(root):
+    """Yields paths below the root. It leaves out the folders of editors and of CMake's builds."""
+    for folder, inner, names in os.walk(root):
+        inner[:] = sorted(name for name in inner if name not in SKIPPED_FOLDERS and not FOREIGN.match(name)
+                          and not Path(folder, name, "CMakeCache.txt").exists())
+        yield from (Path(folder, name).relative_to(root) for name in sorted(names))
+
+
 def sources(root):
-    for path in sorted(root.rglob("*")):
-        parts = path.relative_to(root).parts
-        if SKIPPED_FOLDERS & set(parts) or not path.is_file():
-            continue
-        name = "/".join(parts)
+    for relative in project_files(root):
+        path, parts, name = root / relative, relative.parts, relative.as_posix()
         if path.suffix in SOURCES or name in LOOSE or parts[:2] == ("dev.d", "verbs"):
             yield name, path
 
@@ -67,8 +74,7 @@ def untold_folders(files):
 
 def main(root):
     count = 0
-    problems = untold_folders({path.relative_to(root) for path in root.rglob("*")
-                               if path.is_file() and not SKIPPED_FOLDERS & set(path.relative_to(root).parts)})
+    problems = untold_folders(set(project_files(root)))
     for name, path in sources(root):
         problems += check_text(name, path.read_text())
         count += 1
