@@ -92,7 +92,11 @@ void ConnectionGroup::sweep() {
   budget()->release(0);
   // Read once for the whole sweep: closing the first connection frees memory, which similar ones would use up
   // at once.
-  const bool memory_short = budget()->is_contended();
+  const bool is_contended = budget()->is_contended();
+  contended_since_ns_ = is_contended ? std::min(contended_since_ns_, now) : INT64_MAX;
+  const bool memory_short =
+      is_contended && (budget()->used() >= budget()->limit() ||
+                       (now - contended_since_ns_) / 1'000'000 > options_.frame_timeout_under_pressure_ms);
   for (const auto& connection : all) connection->check_timeouts(now, memory_short);
   loop_->slabs()->trim();
   if (trims_left_ > 0) {
@@ -100,7 +104,8 @@ void ConnectionGroup::sweep() {
     threads().run_blocking(work::kMaintenance, release_free_memory);
   }
   // Without connections nothing else wakes the thread, so sweep until all free memory is returned.
-  if (!connections_.empty() || loop_->slabs()->free_count() > 0 || trims_left_ > 0) start_sweeping();
+  if (!connections_.empty() || loop_->slabs()->free_count() > 0 || trims_left_ > 0) return start_sweeping();
+  contended_since_ns_ = INT64_MAX;
 }
 
 }  // namespace barnabas::network

@@ -66,6 +66,7 @@ class ConnectionGroup : public std::enable_shared_from_this<ConnectionGroup> {
   std::unordered_set<std::shared_ptr<GroupMember>> connections_;
   bool draining_ = false;
   bool sweeping_ = false;
+  std::int64_t contended_since_ns_ = INT64_MAX;
   bool ended_ = false;
   static constexpr int kTrims = 3;  // sweeps; at the first one the response may still be unsent
   int trims_left_ = 0;

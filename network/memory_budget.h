@@ -21,15 +21,17 @@ class MemoryBudget {
   struct Limits {
     std::int64_t bytes;                   // 0 or less: no limit
     std::int64_t bytes_if_short = bytes;  // for new frames, while the memory of the process is short
+    bool (*is_short)(std::int64_t more_bytes) = is_memory_short;
   };
-  explicit MemoryBudget(Limits limits) : limit_(limits.bytes), limit_if_short_(limits.bytes_if_short) {}
+  explicit MemoryBudget(Limits limits)
+      : limit_(limits.bytes), limit_if_short_(limits.bytes_if_short), is_short_(limits.is_short) {}
   explicit MemoryBudget(std::int64_t limit_bytes) : MemoryBudget(Limits{limit_bytes}) {}
 
   // At the limit, connections do not start to read new frames. Frames already begun may continue up to twice
   // the limit.
   bool exhausted() const {
     const std::int64_t bytes = used_.load();
-    return bytes >= limit_if_short_ && limit_ > 0 && (bytes >= limit_ || is_memory_short());
+    return bytes >= limit_if_short_ && limit_ > 0 && (bytes >= limit_ || is_short_(0));
   }
   bool exhausted_for_begun_frames() const { return limit_ > 0 && used() >= 2 * limit_; }
   // Whether connections that hold memory without progress are in the way of others.
@@ -47,6 +49,7 @@ class MemoryBudget {
 
  private:
   const std::int64_t limit_, limit_if_short_;
+  bool (*const is_short_)(std::int64_t);
   std::atomic<std::int64_t> used_{0};
   std::atomic<bool> has_waiters_{false};
   Mutex mutex_;

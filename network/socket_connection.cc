@@ -465,7 +465,9 @@ void SocketConnection::check_timeouts(std::int64_t now_ns, bool memory_short) {
       return end(End::kIdle, concat("request memory exhausted: frame incomplete after ", frame_ms, " ms"));
   }
   const std::int64_t idle_ms = (now_ns - active_at_ns_) / 1'000'000;
-  if (memory_short && output_.charged_bytes() > 0 && idle_ms > options.frame_timeout_under_pressure_ms)
+  // Unsent responses also hold up reads from tiered storage while the process is short of memory.
+  if (output_.charged_bytes() > 0 && idle_ms > options.frame_timeout_under_pressure_ms &&
+      (memory_short || is_memory_short()))
     return end(End::kIdle, concat("request memory exhausted: response not read for ", idle_ms, " ms"));
   if (options.idle_timeout_ms < 0 || idle_ms <= options.idle_timeout_ms) return;
   // A client that waits for its response is not idle, unless it has closed the connection.

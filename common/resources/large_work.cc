@@ -14,8 +14,19 @@ thread_local LargeWork* work_of_thread = nullptr;
 
 // These are shared by the whole process, as its memory is.
 Mutex claims_mutex;
-Condition claim_ended;
-std::vector<const MemoryClaim*> memory_claims GUARDED_BY(claims_mutex);  // the oldest first
+Condition claims_changed;
+struct Claimant {
+  int pauses = 0;
+};
+thread_local Claimant claimant_of_thread;
+std::vector<const Claimant*> claimants GUARDED_BY(claims_mutex);  // the oldest first
+constexpr std::chrono::seconds kMaxClaimWait(20);
+
+void change_claims(void (*change)()) {
+  const MutexLock lock(claims_mutex);
+  change();
+  claims_changed.notify_all();
+}
 
 constexpr std::uint32_t kNotesPerClock = 8;
 constexpr std::size_t kMinCountedGrowth = 4096;
@@ -36,18 +47,27 @@ std::chrono::nanoseconds thread_cpu_time() {
   return std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
 }
 
-MemoryClaim::MemoryClaim() {
+LargeWork::Claim::Claim(const Turns& turns, std::chrono::steady_clock::time_point began) {
   ReleasableLock lock(claims_mutex);
-  memory_claims.push_back(this);
-  claim_ended.wait_for(lock, std::chrono::seconds(5), [this]() REQUIRES(claims_mutex) {
-    return memory_claims.front() == this || !is_memory_short(shares::kOneLargeTask.bytes());
+  claimants.push_back(&claimant_of_thread);
+  const auto time_left = began + kMaxClaimWait - std::chrono::steady_clock::now();
+  claims_changed.wait_for(lock, time_left, [&]() REQUIRES(claims_mutex) {
+    const auto first = std::ranges::find(claimants, 0, &Claimant::pauses);
+    return first == claimants.end() || *first == &claimant_of_thread || turns.is_stopped_ ||
+           !turns.limits_.is_short(shares::kOneLargeTask.bytes());
   });
 }
 
-MemoryClaim::~MemoryClaim() {
-  const MutexLock lock(claims_mutex);
-  std::erase(memory_claims, this);
-  claim_ended.notify_all();
+LargeWork::Claim::~Claim() {
+  change_claims([]() REQUIRES(claims_mutex) { std::erase(claimants, &claimant_of_thread); });
+}
+
+LargeWork::Pause::Pause() {
+  change_claims([] { ++claimant_of_thread.pauses; });
+}
+
+LargeWork::Pause::~Pause() {
+  change_claims([] { --claimant_of_thread.pauses; });
 }
 
 LargeWork::Limits LargeWork::limits_of_machine() {
@@ -62,6 +82,7 @@ void LargeWork::Turns::stop() {
     is_stopped_ = true;
   }
   moved_.notify_all();
+  change_claims([] {});
 }
 
 LargeWork::LargeWork(Turns& turns, void (*before_turn)())
@@ -109,7 +130,7 @@ void LargeWork::take_turn(Kind kind) {
       lock, [&]() REQUIRES(turns_.mutex_) { return place < line.left + count || turns_.is_stopped_; });
   if (kind != Kind::kLarge) return;
   lock.unlock();
-  if (before_turn_ != nullptr && !turns_.is_stopped_) claim_.emplace();
+  if (before_turn_ != nullptr) claim_.emplace(turns_, std::chrono::steady_clock::now());
   turns_.small_bytes_ -= std::exchange(small_bytes_, 0);
 }
 

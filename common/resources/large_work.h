@@ -12,15 +12,6 @@
 
 namespace barnabas {
 
-// Each service has its own turns, but all share the memory. If a further large task would make that short,
-// its claim waits for the earlier ones. It waits at most 5 s, because they may be waiting for a cluster.
-class MemoryClaim {
- public:
-  MemoryClaim();
-  ~MemoryClaim();
-  MemoryClaim(const MemoryClaim&) = delete;
-};
-
 // A task may take a fixed share of a container's memory, so several at once could exceed the limit. A task
 // runs freely while it is small and quick. Once it is large or slow, it waits for a turn among the tasks of
 // its kind, and keeps that turn until it ends. The object lives on the stack of the task's thread.
@@ -32,6 +23,7 @@ class LargeWork {
     std::size_t large_turns;
     std::chrono::nanoseconds quick_time = std::chrono::milliseconds(50);  // of the processor
     std::size_t slow_turns = 8;
+    bool (*is_short)(std::int64_t more_bytes) = is_memory_short;
   };
   static Limits limits_of_machine();
 
@@ -57,8 +49,26 @@ class LargeWork {
     Line lines_[2] GUARDED_BY(mutex_);  // of the slow and of the large tasks
   };
 
+  // Each service has its own turns, but all share the memory. If a further large task would make that short,
+  // its claim waits for the earlier ones. These may be waiting for a cluster, so the wait ends 20 s after
+  // `began`. It also ends when the turns stop.
+  class Claim {
+   public:
+    Claim(const Turns& turns, std::chrono::steady_clock::time_point began);
+    ~Claim();
+    Claim(const Claim&) = delete;
+  };
+
+  // While it exists, the claim of this thread holds up no other. For a task that waits for another service.
+  class Pause {
+   public:
+    Pause();
+    ~Pause();
+    Pause(const Pause&) = delete;
+  };
+
   // `before_turn` runs on the task's thread, before the task asks for a turn. With it, a large task also
-  // makes a MemoryClaim. A task that holds locks makes its own, before it takes them.
+  // makes a Claim. A task that holds locks makes its own, before it takes them.
   explicit LargeWork(Turns& turns, void (*before_turn)() = nullptr);
   ~LargeWork();
   LargeWork(const LargeWork&) = delete;
@@ -78,7 +88,7 @@ class LargeWork {
   Turns& turns_;
   void (*const before_turn_)();
   LargeWork* const outer_;
-  std::optional<MemoryClaim> claim_;
+  std::optional<Claim> claim_;
   Kind kind_ = Kind::kUsual;
   std::size_t small_bytes_ = 0;  // its part of the sum in `turns_`
   std::uint32_t notes_ = 0;

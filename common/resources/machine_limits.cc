@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <fstream>
 #include <sstream>
 #include <thread>
@@ -76,7 +77,8 @@ std::optional<std::int64_t> memory_limit() {
 
 std::int64_t anonymous_memory_bytes() {
   std::int64_t mapped = 0, resident = 0, of_files = 0;
-  static const int file = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+  static std::atomic<int> file = -1;
+  if (file < 0) file = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
   char text[128] = {};
   if (::pread(file, text, sizeof text - 1, 0) > 0) std::istringstream(text) >> mapped >> resident >> of_files;
   return (resident - of_files) * ::sysconf(_SC_PAGESIZE);

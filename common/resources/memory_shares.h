@@ -40,7 +40,7 @@ inline constexpr MemoryShare kFetchSessions{kUnlimited, 16};    // for each of t
 
 // Tiered storage.
 inline constexpr MemoryShare kRemoteCache{32 * kMiB, 16};
-inline constexpr MemoryShare kRemoteResponses{256 * kMiB, 4, 8};  // with the cache
+inline constexpr MemoryShare kRemoteResponses{256 * kMiB, 2, 8};  // with the cache
 inline constexpr MemoryShare kUploads{kUnlimited, 16};            // Each takes 2 MiB.
 
 // HTTP. The first share is that of each server.

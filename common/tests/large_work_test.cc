@@ -79,5 +79,31 @@ TEST(LargeWork, AStopEndsTheWaitAndTheWork) {
   EXPECT_TRUE(note_elsewhere(turns, 1).get());
 }
 
+TEST(LargeWork, WhileMemoryIsShortAClaimWaitsForThatOfAnotherService) {
+  LargeWork::Limits limits = kOneTurn;
+  limits.is_short = [](std::int64_t) { return true; };
+  LargeWork::Turns routes(limits), registry(limits);
+  const auto claim = [&registry](std::chrono::seconds waited) {
+    return std::async(std::launch::async, [&registry, waited] {
+      const LargeWork::Claim own(registry, std::chrono::steady_clock::now() - waited);
+      return true;
+    });
+  };
+  const auto ends = [](const auto& other) { return other.wait_for(10s) == std::future_status::ready; };
+  const LargeWork route(routes, [] {});
+  LargeWork::note(200'000);
+  EXPECT_TRUE(ends(claim(20s)));
+  auto second = claim(0s);
+  EXPECT_TRUE(waits(second));
+  {
+    const LargeWork::Pause pause;
+    EXPECT_TRUE(ends(second));
+  }
+  second = claim(0s);
+  EXPECT_TRUE(waits(second));
+  registry.stop();
+  EXPECT_TRUE(ends(second));
+}
+
 }  // namespace
 }  // namespace barnabas

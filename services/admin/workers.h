@@ -32,6 +32,7 @@ class Workers {
   static auto stepping_aside(Function function) {
     return [own = std::move(function)](const auto&... arguments) {
       step_aside();
+      const LargeWork::Pause pause;
       return own(arguments...);
     };
   }

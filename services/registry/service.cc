@@ -140,9 +140,8 @@ void Service::enqueue(Job job) {
 }
 
 Outcome<Reply> Service::run(const Job& job) {
-  // A caller without an address is a route of this process, and must not wait for its own claim.
-  std::optional<MemoryClaim> claim;
-  if (job.is_costly && !job.request->address.empty()) claim.emplace();
+  std::optional<LargeWork::Claim> claim;
+  if (job.is_costly) claim.emplace(turns_, job.began);
   // The wait for other costly requests is no fault of the cluster.
   const auto now = std::chrono::steady_clock::now();
   const auto began =

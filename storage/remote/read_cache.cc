@@ -125,6 +125,8 @@ void ReadCache::begin_loads() {
     if (!make_room(bytes, true) || limits_.with_responses.is_spent(*live_bytes_) || !loader_.may_begin())
       return;
     queue_.pop_front();
+    // Readers that have left must not occupy a small cache for long.
+    if (clock_.monotonic_ms() - entry.used_ms > kProtectedMs) entry.is_awaited = false;
     entry.state = State::kLoading;
     entry.bytes = bytes;
     bytes_ += bytes;

@@ -76,6 +76,16 @@ TEST_F(RemoteReadCache, LooksAtManyPartitionsDoNotWaitForEachOther) {
   }
 }
 
+TEST_F(RemoteReadCache, LoadsForReadersThatHaveLeftDoNotHoldUpOthersForLong) {
+  for (std::int32_t partition = 1; partition <= 200; ++partition) ASSERT_TRUE(read(partition, 0)->is_pending);
+  for (int waited_ms = 0; read(0, 0)->is_pending; waited_ms += 60) {
+    ASSERT_LT(waited_ms, 5'000);
+    finish_loads();
+    clock.advance_ms(60);
+    cache.tidy();
+  }
+}
+
 TEST_F(RemoteReadCache, UnsentResponsesAndTheQuotaHoldLoadsBack) {
   std::vector<ReadResult> unsent;
   for (std::int64_t offset = 0; offset < 50; finish_loads())

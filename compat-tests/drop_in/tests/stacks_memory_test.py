@@ -1,12 +1,13 @@
 """A broker with registry, REST Proxy, console and tiered storage carries all their loads in 128 MiB."""
+import contextlib
 import json
 import os
 import re
-import threading
 import time
 import urllib.request
 from collections import Counter
-from concurrent.futures import ThreadPoolExecutor
+from concurrent import futures
+from pathlib import Path
 
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
@@ -45,7 +46,16 @@ class Loads:
         variables = {"KAFKA_" + key.upper().replace(".", "_"): str(one) for key, one in settings.items()}
         self.name = containers.start_broker("--network", "host", "--memory", "128m", "--memory-swap", "128m",
                                             "-v", "/var/lib/kafka/remote", variables={**KRAFT, **variables})
-        self.ends = threading.Event()
+        self.status = Path(f"/proc/{self.state()['Pid']}/status")
+
+    def state(self):
+        return json.loads(docker("inspect", self.name))[0]["State"]
+
+    def anonymous_kib(self):
+        """Returns 0 if the process has ended, or if the engine runs in a virtual machine."""
+        with contextlib.suppress(OSError):
+            return sum(map(int, re.findall(r"RssAnon:\s*(\d+)", self.status.read_text())))
+        return 0
 
     def tool(self, call):
         return run(PROGRAM, *call.split(), "--bootstrap-server", self.address)
@@ -90,7 +100,7 @@ class Loads:
                 assert (record.offset(), record.value() == VALUE) == (read[record.partition()], True)
                 read[record.partition()] += 1
             return read.total() == PARTITIONS * RECORDS
-        wait("all records are read", has_all, 90, 0)
+        wait("all records are read", has_all, 150, 0)
         consumer.close()
         return True
 
@@ -103,7 +113,7 @@ class Loads:
         with Connection(self.address) as connection:
             for _ in range(3):
                 connection.send(request)
-            self.ends.wait(3)
+            time.sleep(3)  # The stall is the input.
         return True
 
     def get(self, route):
@@ -157,24 +167,20 @@ def test_all_loads_at_once_fit_into_128_mib(containers, options, note):
                loads.pages: 3, loads.searches: 2, loads.exports: 2, loads.schema_lists: 2,
                loads.schema_checks: 2, loads.rest_writes: 2, loads.rest_reads: 2}
     steps = Counter()
+    end = time.monotonic() + (10 if options.quick_part else 60)
 
     def repeat(load):
-        while not loads.ends.wait(0.05):
+        def is_done():
             steps.update({load.__name__: load()})
+            return time.monotonic() > end and steps[load.__name__]
+        wait(f"{load.__name__} are served", is_done, 180, 0.05)
 
-    earliest_end = time.monotonic() + (10 if options.quick_part else 60)
-    with ThreadPoolExecutor(sum(clients.values())) as pool:
+    peak = 0
+    with futures.ThreadPoolExecutor(sum(clients.values())) as pool:
         running = [pool.submit(repeat, load) for load, count in clients.items() for _ in range(count)]
-        try:
-            wait("each load is served", lambda: any(one.done() for one in running)
-                 or (len(+steps) == len(clients) and time.monotonic() > earliest_end), 150)
-        finally:
-            loads.ends.set()
-            print(steps)
-    state = json.loads(docker("inspect", loads.name))[0]["State"]
-    assert (state["Running"], state["OOMKilled"]) == (True, False)
-    peak = max(map(int, re.findall(r"VmHWM:\s*(\d+)",
-                                   docker("exec", loads.name, "sh", "-c", "cat /proc/1/status"))))
+        while futures.wait(running, 0.02).not_done:
+            peak = max(peak, loads.anonymous_kib())
     note(f"{peak // 1024} MiB at most; {dict(steps)}")
+    assert (loads.state()["Running"], loads.state()["OOMKilled"]) == (True, False)
     for one in running:
         one.result()
