@@ -26,7 +26,11 @@ bool is_memory_short(std::int64_t more_bytes) {
   constexpr std::chrono::milliseconds kBetweenReleases(250);
   static std::atomic<std::chrono::steady_clock::time_point> next_release;
   const auto limit = memory_limit();
-  const auto is_short = [&] { return limit && anonymous_memory_bytes() + more_bytes > *limit / 2; };
+  // The kernel can drop the program's code, but would have to read it again at once.
+  constexpr MemoryShare kCode{16 * shares::kMiB, 8};
+  const auto is_short = [&] {
+    return limit && kCode.bytes() + anonymous_memory_bytes() + more_bytes > *limit / 2;
+  };
   if (!is_short()) return false;
   const auto now = std::chrono::steady_clock::now();
   if (now < next_release.load()) return true;
