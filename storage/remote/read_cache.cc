@@ -64,7 +64,7 @@ StoreResult<void> ReadCache::read(const RemotePartition& partition, const Remote
     before->second.is_passed = true;
     fresh.stretch.begin = before->second.stretch.end;
     fresh.load_bytes = std::clamp(4 * before->second.load_bytes, fresh.load_bytes, limits_.load_bytes);
-    if (fresh.load_bytes == limits_.load_bytes) fresh.ahead = kStretchesAhead;
+    if (before->second.load_bytes >= limits_.min_load_bytes) fresh.ahead = kStretchesAhead;
   }
   const auto found = last_until(key);
   if (found != entries_.end() && (found->first == key || wanted.offset < found->second.stretch.end.offset)) {
@@ -78,6 +78,7 @@ StoreResult<void> ReadCache::read(const RemotePartition& partition, const Remote
       entry.is_passed = false;
       take_batches(entry.stretch, wanted, result);
       read_ahead(found);
+      if (result.next_offset >= entry.stretch.end.offset) entry.ahead = 0;  // Its reader will not come back.
       begin_loads();
       return {};
     }
@@ -141,9 +142,15 @@ bool ReadCache::make_room(std::int64_t bytes, bool is_urgent) {
     const bool is_expected = !is_urgent || entry.is_awaited || entry.ahead == kStretchesAhead;
     return entry.used_ms + (is_expected ? kProtectedMs : kBrieflyProtectedMs);
   };
+  // One slow reader can fill the cache of a small container, so it grows for others while there is memory.
+  const auto may_grow = [&]() REQUIRES(mutex_) {
+    return bytes_ + bytes <= std::min(shares::kRemoteCache.usual_bytes, limits_.with_responses.bytes() / 2) &&
+           !is_memory_short(bytes + std::max<std::int64_t>(bytes_ - *live_bytes_, 0));
+  };
   while (bytes_ + bytes > limits_.bytes) {
     const auto unused = std::ranges::min_element(ready_, {}, free_from_ms);
-    if (unused == ready_.end() || clock_.monotonic_ms() < free_from_ms(*unused)) return false;
+    if (unused == ready_.end() || clock_.monotonic_ms() < free_from_ms(*unused))
+      return is_urgent && may_grow();
     const auto entry = *unused;
     evict(entry);
     if (entry->second.is_passed) entries_.erase(entry);

@@ -86,6 +86,16 @@ TEST_F(RemoteReadCache, LoadsForReadersThatHaveLeftDoNotHoldUpOthersForLong) {
   }
 }
 
+TEST_F(RemoteReadCache, TheLastStretchOfAPartitionMakesRoomWhenItIsRead) {
+  for (std::int32_t partition = 0; partition < 20; ++partition)
+    for (const std::int64_t offset : {98, 99}) {
+      ASSERT_TRUE(read(partition, offset)->is_pending);
+      finish_loads();
+      ASSERT_FALSE(read(partition, offset)->is_pending) << partition;
+      clock.advance_ms(60);
+    }
+}
+
 TEST_F(RemoteReadCache, UnsentResponsesAndTheQuotaHoldLoadsBack) {
   std::vector<ReadResult> unsent;
   for (std::int64_t offset = 0; offset < 50; finish_loads())
