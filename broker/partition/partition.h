@@ -206,7 +206,7 @@ class Partition {
   Result<void, AppendRefusal> restart(std::int32_t leader_epoch, std::int64_t offset);
   // The same after records that only the object store has.
   Result<void, AppendRefusal> follow_after(std::int32_t leader_epoch, const storage::RemotePrefix& past);
-  // See LogRepair::cut. Does nothing unless this broker follows another one.
+  // See LogRepair::truncate. Does nothing unless this broker follows another one.
   storage::StorageResult<void> cut_damage();
   // Whether the log has reached a leader's high watermark since cut_damage().
   bool has_caught_up() const { return has_caught_up_.load(); }

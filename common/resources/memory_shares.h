@@ -23,8 +23,8 @@ struct MemoryShare {
   bool is_spent(std::int64_t held_bytes) const;
 };
 
-// Whether the process has more than half of its container, or would have with `more_bytes`. It makes a system
-// call, and sometimes takes milliseconds to return free memory. Any thread.
+// Whether the process and its code have more than half of the container, or would with `more_bytes`. It makes
+// a system call, and sometimes takes milliseconds to return free memory. Any thread.
 bool is_memory_short(std::int64_t more_bytes = 0);
 
 namespace shares {
@@ -39,7 +39,7 @@ inline constexpr MemoryShare kOutgrownBuffers{kUnlimited, 32};  // that the allo
 inline constexpr MemoryShare kFetchSessions{kUnlimited, 16};    // for each of the three kinds
 
 // Tiered storage.
-inline constexpr MemoryShare kRemoteCache{32 * kMiB, 16};
+inline constexpr MemoryShare kRemoteCache{32 * kMiB, 16};  // or half of the next share, if readers wait
 inline constexpr MemoryShare kRemoteResponses{256 * kMiB, 2, 8};  // with the cache
 inline constexpr MemoryShare kUploads{kUnlimited, 16};            // Each takes 2 MiB.
 

@@ -88,6 +88,11 @@ StoreResult<void> ReadCache::read(const RemotePartition& partition, const Remote
       return {};
     }
     fresh.stretch.begin = entry.stretch.begin;
+    // Its reader takes small pieces, and needs the protection of a consumer.
+    if (found->first != key && entry.load_bytes == limits_.load_bytes) {
+      fresh.load_bytes = limits_.load_bytes;
+      fresh.ahead = kStretchesAhead;
+    }
     entries_.erase(found);
   }
   result.is_pending = true;
@@ -144,8 +149,9 @@ bool ReadCache::make_room(std::int64_t bytes, bool is_urgent) {
   };
   // One slow reader can fill the cache of a small container, so it grows for others while there is memory.
   const auto may_grow = [&]() REQUIRES(mutex_) {
+    const std::int64_t margin = limits_.bytes;  // The growth must not cause a shortage for requests.
     return bytes_ + bytes <= std::min(shares::kRemoteCache.usual_bytes, limits_.with_responses.bytes() / 2) &&
-           !is_memory_short(bytes + std::max<std::int64_t>(bytes_ - *live_bytes_, 0));
+           !is_memory_short(margin + bytes + std::max<std::int64_t>(bytes_ - *live_bytes_, 0));
   };
   while (bytes_ + bytes > limits_.bytes) {
     const auto unused = std::ranges::min_element(ready_, {}, free_from_ms);
