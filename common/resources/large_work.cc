@@ -1,5 +1,6 @@
 #include "common/resources/large_work.h"
 
+#include <algorithm>
 #include <ctime>
 #include <utility>
 #include <vector>
