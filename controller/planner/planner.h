@@ -1,0 +1,79 @@
+// Finds few moves that take a cluster to a goal. It is a pure function: equal input gives an equal plan.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace barnabas::controller::planner {
+
+enum class Standing {
+  kUsable,
+  // Keeps its replicas, but gets no more: it is down for now, cordoned or set aside.
+  kResting,
+  // Loses all its replicas, whether it runs or not.
+  kLeaving,
+};
+
+struct Broker {
+  std::int32_t id = -1;
+  // Empty if the broker has no rack.
+  std::string rack;
+  Standing standing = Standing::kUsable;
+  // The space of its disks, or -1 if unknown.
+  std::int64_t total_bytes = -1;
+  std::int64_t free_bytes = -1;
+};
+
+struct Partition {
+  // Any number that the partitions of one topic share.
+  std::int32_t topic = 0;
+  // The preferred leader comes first. A broker that the cluster does not list counts as leaving.
+  std::vector<std::int32_t> replicas;
+  std::size_t wanted_replicas = 0;
+  // The size of one replica.
+  std::int64_t bytes = 0;
+  // A pinned partition counts as load, but does not change.
+  bool is_pinned = false;
+};
+
+struct Cluster {
+  std::vector<Broker> brokers;
+  std::vector<Partition> partitions;
+};
+
+// Each goal includes those before it.
+enum class Goal {
+  // Each partition has its wanted replicas, and none on a leaving broker.
+  kRepair,
+  // No disk is more than 80 % full while others have room.
+  kRelieveDisks,
+  // Replicas are spread over the racks. Replicas, bytes and preferred leaders are even.
+  kBalance,
+};
+
+struct Move {
+  // An index into Cluster::partitions.
+  std::size_t partition = 0;
+  std::vector<std::int32_t> replicas;
+  std::int64_t bytes_to_copy = 0;
+};
+
+struct Unplaced {
+  enum class Cause { kTooFewBrokers, kTooLittleSpace };
+  std::size_t partition = 0;
+  Cause cause = Cause::kTooFewBrokers;
+};
+
+struct Plan {
+  // At most one for each partition.
+  std::vector<Move> moves;
+  // The partitions that cannot be repaired. They lose no replica for that.
+  std::vector<Unplaced> unplaced;
+};
+
+// The cluster after the moves gives an empty plan for the same goal.
+Plan plan(const Cluster& cluster, Goal goal);
+
+}  // namespace barnabas::controller::planner
