@@ -13,7 +13,9 @@ void ApiTable::relay(protocol::ApiKey key, std::function<void(const RequestConte
   const protocol::ApiInfo* info = protocol::find_api(static_cast<std::int16_t>(key));
   ASSERT(info != nullptr);
   insert({info, info->min_version, newest_version(*info),
-          [handler = std::move(handler)](const RequestContext& context, protocol::Reader&, RawReply& reply) {
+          [handler = std::move(handler)](const RequestContext& context, protocol::Reader& body,
+                                         RawReply& reply) {
+            reply.trace_relayed(body);
             handler(context, std::move(reply));
             return true;
           }});

@@ -79,6 +79,8 @@ class RawReply {
     if (trace_) trace_->add_topics(request);
     exchange_.asked(Request::kApiKey, &request);
   }
+  // The same for one that another server answers.
+  void trace_relayed(protocol::Reader& request) { exchange_.relaying(api_->key, version_, request); }
 
   // Does not count the request against quotas, because another node of the cluster has sent it.
   void exempt() {

@@ -263,7 +263,7 @@ void note_answer(const Witness& witness, protocol::ApiKey api, const Question& q
   using enum protocol::ApiKey;
   if (may_have_errors && api != kApiVersions)
     for (const SeenStep& step : AnswerErrors(api, question).find(response)) witness.note(step);
-  if (!succeeded(response)) return;
+  if (!succeeded(response) || question.only_validates) return;
   switch (api) {
     case kMetadata:
       return note_metadata(witness, question, response);

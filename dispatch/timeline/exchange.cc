@@ -9,6 +9,7 @@
 #include "protocol/messages/fetch_response.h"
 #include "protocol/messages/produce_request.h"
 #include "protocol/messages/response_header.h"
+#include "records/batch.h"
 
 namespace barnabas::dispatch {
 namespace {
@@ -16,12 +17,12 @@ namespace {
 // Takes the count and the codec from the header. The messages of clients before Kafka 0.11 have none.
 void add_batch(SeenStep& step, const Payload& payload) {
   static constexpr std::string_view kCodecs[8] = {"", "gzip", "snappy", "lz4", "zstd"};
-  constexpr std::size_t kMagicAt = 16, kCodecAt = 22, kCountAt = 57;
   if (payload.empty()) return;
   const ByteView batch = payload.pieces().front().bytes.view;
-  if (batch.size() < kCountAt + 4 || batch[kMagicAt] != 2) return;
-  step.number += std::clamp(load_be<std::int32_t>(batch.data() + kCountAt), 0, 1 << 24);
-  if (step.detail.empty()) step.detail = kCodecs[batch[kCodecAt] & 7];
+  if (batch.size() < records::kBatchHeaderBytes || batch[records::position::kMagic] != records::kCurrentMagic)
+    return;
+  step.number += std::clamp(load_be<std::int32_t>(batch.data() + records::position::kCount), 0, 1 << 24);
+  if (step.detail.empty()) step.detail = kCodecs[batch[records::position::kAttributes + 1] & 7];
 }
 
 void note_produce(const Witness& witness, const protocol::ProduceRequest& request) {
@@ -82,8 +83,7 @@ void Exchange::asked(protocol::ApiKey api, const void* request) {
         read_question(api, Field(const_cast<void*>(request), *shapes->request.body)));
 }
 
-void Exchange::answered(protocol::ApiKey api, const void* response, bool may_have_errors) const {
-  if (!witness_) return;
+void Exchange::note(protocol::ApiKey api, const void* response, bool may_have_errors) const {
   if (api == protocol::ApiKey::kFetch)
     note_fetch(*witness_, *static_cast<const protocol::FetchResponse*>(response), reads_committed_);
   if (!question_ && !may_have_errors) return;
@@ -91,6 +91,14 @@ void Exchange::answered(protocol::ApiKey api, const void* response, bool may_hav
   if (const protocol::ApiShapes* shapes = protocol::shapes_of(api))
     note_answer(*witness_, api, question_ ? *question_ : unknown,
                 Field(const_cast<void*>(response), *shapes->response.body), may_have_errors);
+}
+
+// The responses to other requests say enough.
+void Exchange::relaying(protocol::ApiKey api, std::int16_t version, protocol::Reader& request) {
+  using enum protocol::ApiKey;
+  if (!witness_ || (api != kCreateTopics && api != kCreatePartitions)) return;
+  const auto message = Message::make_request(api, version);
+  if (message && message->decode(request)) asked(api, message->body());
 }
 
 void Exchange::relayed(const protocol::ApiInfo& api, std::int16_t version, const Payload& response) const {

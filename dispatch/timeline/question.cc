@@ -67,6 +67,8 @@ Question read_question(protocol::ApiKey api, const Field& request) {
   if (api == kJoinGroup) read_join(question, request);
   if (api == kConsumerGroupHeartbeat || api == kShareGroupHeartbeat || api == kStreamsGroupHeartbeat)
     read_heartbeat(question, request);
+  if (api == kCreateTopics || api == kCreatePartitions)
+    question.only_validates = request["validate_only"].number() != 0;
   if (api == kEndTxn) question.commits = request["committed"].number() != 0;
   if (api == kAddPartitionsToTxn)
     question.transactional_id = kept_name(request["v3_and_below_transactional_id"]);

@@ -28,6 +28,7 @@ struct Question {
   bool joins = false, leaves = false;
   bool is_outsider = false;            // OffsetCommit
   bool commits = false;                // EndTxn
+  bool only_validates = false;         // CreateTopics, CreatePartitions
   bool names_topics = false;           // Metadata
   bool is_about_transactions = false;  // FindCoordinator
 };

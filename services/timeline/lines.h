@@ -16,7 +16,7 @@ namespace barnabas::services::timeline {
 // An event with all its repeats. Its topic, if it has one, is in `topic`.
 struct Line : ClientEvent {
   std::map<std::int32_t, std::int64_t> offsets = {};  // by partition
-  bool is_overtaken = false;                          // an empty assignment, which a later one has replaced
+  bool is_overtaken = false;                          // another line shows that this one is no problem
   std::string remark = {};                            // sentences from other lines, each after a space
 
   std::string_view group() const { return about() == About::kGroup ? subject : std::string_view(); }

@@ -26,6 +26,7 @@ struct Story {
   bool administers = false, has_found_topic = false;
   std::map<std::string, std::int64_t> read_ms;               // by topic
   std::set<std::pair<std::string, std::int32_t>> explained;  // refused records, by topic and error
+  std::set<std::string> deleted_topics;
   std::map<std::string, Membership> groups;
 };
 
@@ -38,6 +39,7 @@ void add_line(Story& story, const Line& line) {
   if (line.kind == kRead) raise(story.read_ms[line.topic]);
   if (line.kind == kRefusedRecords) story.explained.emplace(line.topic, line.code);
   story.administers |= line.kind == kChangedTopic;
+  if (line.kind == kChangedTopic && line.detail == "DeleteTopics") story.deleted_topics.insert(line.topic);
   story.has_found_topic |= line.kind == kFoundTopic;
   if (line.group().empty()) return;
   Membership& member = story.groups[line.subject];
@@ -93,7 +95,9 @@ void relate(Lines& lines) {
   for (Line& line : lines) {
     Story& story = stories[{line.client_id, line.host}];
     const Membership& member = story.groups[line.subject];
-    line.is_overtaken = line.kind == kAssigned && member.unassigned <= 0;
+    line.is_overtaken = line.kind == kAssigned
+                            ? member.unassigned <= 0
+                            : story.deleted_topics.contains(line.topic) && story.read_ms[line.topic] == 0;
     if (line.kind == kAssigned && line.topic.empty() && !line.is_overtaken &&
         assigning.contains(line.subject))
       line.remark = " A group gives each partition to one member.";

@@ -200,7 +200,7 @@ bool is_problem(const Line& line, std::span<const Topic> topics) {
   if (!line.is_step()) return !line.is_of_group() && line.kind != kCreatedTopic;
   if (line.kind == kAssigned) return line.topic.empty() && !line.is_overtaken;
   if (!is_refusal(line)) return false;
-  if (misses_topic(line)) return !exists(line, topics);
+  if (misses_topic(line)) return !exists(line, topics) && !line.is_overtaken;
   const protocol::ErrorCode error = error_of(line);
   if (error == kRebalanceInProgress || error == kTopicAlreadyExists || error == kConcurrentTransactions)
     return false;

@@ -5,7 +5,7 @@ from urllib.parse import urlencode
 
 import pytest
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient
+from confluent_kafka.admin import AdminClient, NewTopic
 from playwright.sync_api import expect
 
 from console.stage import SMALL, create, member, read, write
@@ -82,6 +82,14 @@ def test_a_producer_that_leaves_without_writing(service, endpoint, name):
     told = story(endpoint, "disconnected", client_id=name)
     assert told["disconnected"]["text"] == "Disconnected without writing or fetching."
     assert lines(endpoint, client_id=name, since_ms=told["disconnected"]["last_ms"] + 60_000) == []
+
+
+def test_a_request_that_only_validates_changes_no_topic(service, endpoint, name):
+    admin = AdminClient(service.of_librdkafka(client_id=name))
+    admin.create_topics([NewTopic(f"{name}.tried", 1)], validate_only=True)[f"{name}.tried"].result()
+    admin.create_topics([NewTopic(name, 1)])[name].result()
+    story(endpoint, "changed-topic", client_id=name)
+    assert ".tried" not in str(lines(endpoint, client_id=name))
 
 
 def test_refused_commits_are_counted(service, endpoint, name):

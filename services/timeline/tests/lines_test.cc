@@ -103,5 +103,14 @@ TEST_F(TimelineLines, AFetchThatWasWaitingStandsBeforeTheDeparture) {
   EXPECT_EQ(texts().back(), "Left group 'g'.");
 }
 
+TEST_F(TimelineLines, AClientMayAskForATopicThatItHasDeleted) {
+  ClientEvent& asked = add(Kind::kRefused, "", "t");
+  asked.detail = "Metadata";
+  asked.code = 3;
+  EXPECT_EQ(texts().front(), "! Asked for the unknown topic 't'.");
+  add(Kind::kChangedTopic, "", "t").detail = "DeleteTopics";
+  EXPECT_EQ(texts().front(), "Asked for the unknown topic 't'.");
+}
+
 }  // namespace
 }  // namespace barnabas::services::timeline
