@@ -26,15 +26,15 @@ std::string sentence(const std::string& client_id, const dispatch::ClientConnect
 
 ClientEvent event_of(const std::string& client_id, const dispatch::ClientConnection& client,
                      const Address& advertised) {
-  return {
-      .kind = ClientEvent::Kind::kMissedAddress,
-      .subject = client.listener,
-      .client_id = client_id,
-      .host = client.peer_address,
-      .detail = concat("It connected to ", client.local_address, ":", client.local_port,
-                       ", was told to continue at ", advertised.host, ":", advertised.port,
-                       ", and did not arrive there within ", UnreachedAddresses::kArrivalTimeout.count(),
-                       " seconds.", client.gone ? " This is normal only if it has ended meanwhile." : "")};
+  return {.kind = ClientEvent::Kind::kMissedAddress,
+          .subject = client.listener,
+          .client_id = client_id,
+          .host = client.peer_address,
+          .detail = concat("It connected to ", client.local_address, ":", client.local_port,
+                           ", was told to continue at ", advertised.host, ":", advertised.port,
+                           ", and did not arrive there within ", UnreachedAddresses::kArrivalTimeout.count(),
+                           " seconds.", client.gone ? " This is normal only if it has ended meanwhile." : ""),
+          .code = client.gone ? 1 : 0};
 }
 
 bool is_librdkafka(const dispatch::ClientConnection& client) {

@@ -208,19 +208,21 @@ std::optional<Finding> finding_of_mistake(const ClientEvent& event, std::span<co
 
 Findings missed_addresses(std::span<const ClientEvent> events, std::int64_t now_ms) {
   Findings findings;
-  std::set<std::pair<std::string_view, std::string_view>> seen;  // listener and host
+  std::map<std::pair<std::string_view, std::string_view>, std::size_t> seen;  // by listener and host
   for (const ClientEvent& event : events) {
-    if (event.kind != Kind::kMissedAddress || now_ms - event.time_ms > ClientEvents::kRecentMs ||
-        !seen.emplace(event.subject, event.host).second)
-      continue;
-    findings.push_back(
-        {.check = "unreached-address",
-         .summary = concat("A client does not reach the advertised address of listener ", event.subject, "."),
-         .evidence = event.detail,
-         .cure = concat("In advertised.listeners, give ", event.subject,
-                        " an address that this client can reach, or set barnabas.advertise.adaptive=true."),
-         .client = client_text(event.client_id, event.host),
-         .broker_id = event.broker_id});
+    if (event.kind != Kind::kMissedAddress || now_ms - event.time_ms > ClientEvents::kRecentMs) continue;
+    const auto [place, is_new] = seen.try_emplace({event.subject, event.host}, findings.size());
+    Finding& finding = is_new ? findings.emplace_back() : findings[place->second];
+    if (!is_new && !finding.is_note) continue;
+    finding = {
+        .check = "unreached-address",
+        .summary = concat("A client does not reach the advertised address of listener ", event.subject, "."),
+        .evidence = event.detail,
+        .cure = concat("In advertised.listeners, give ", event.subject,
+                       " an address that this client can reach, or set barnabas.advertise.adaptive=true."),
+        .client = client_text(event.client_id, event.host),
+        .broker_id = event.broker_id,
+        .is_note = event.code != 0};  // it has disconnected, as a tool does that has ended
   }
   return findings;
 }

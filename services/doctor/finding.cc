@@ -45,7 +45,7 @@ std::vector<Diagnosis> diagnose(Findings findings) {
   std::map<std::size_t, Diagnosis> by_root;
   for (std::size_t at = 0; at < findings.size(); ++at) {
     Diagnosis& diagnosis = by_root[root_of(at)];
-    findings[at].is_note = is_guess(findings[at]);
+    findings[at].is_note |= is_guess(findings[at]);
     if (parents[at] == at)
       diagnosis.finding = std::move(findings[at]);
     else

@@ -80,5 +80,15 @@ TEST(RefusedClients, ADenialNamesItsResourceSoThatRightsApply) {
   EXPECT_EQ(finding.group, "g");
 }
 
+TEST(MissedAddresses, OnlyAClientThatStillWaitsIsAWarning) {
+  std::vector events{refusal(ClientEvent::Kind::kMissedAddress, "PLAIN", "tool")};
+  events[0].code = 1;
+  EXPECT_TRUE(diagnose(missed_addresses(events, kRefusedMs)).at(0).finding.is_note);
+  events.push_back(refusal(ClientEvent::Kind::kMissedAddress, "PLAIN"));
+  const auto all = diagnose(missed_addresses(events, kRefusedMs));
+  ASSERT_EQ(all.size(), 1U);
+  EXPECT_FALSE(all[0].finding.is_note);
+}
+
 }  // namespace
 }  // namespace barnabas::services::doctor
