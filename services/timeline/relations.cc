@@ -11,6 +11,8 @@ namespace {
 
 // The clocks of brokers are compared by ages.
 constexpr std::int64_t kSameTimeMs = 200;
+// A client that has deleted a topic may ask for so long whether it is gone.
+constexpr std::int64_t kDeletionWaitMs = 3000;
 
 // What a client has done in a group. Times are those of the last event, or 0.
 struct Membership {
@@ -95,9 +97,9 @@ void relate(Lines& lines) {
   for (Line& line : lines) {
     Story& story = stories[{line.client_id, line.host}];
     const Membership& member = story.groups[line.subject];
-    line.is_overtaken = line.kind == kAssigned
-                            ? member.unassigned <= 0
-                            : story.deleted_topics.contains(line.topic) && story.read_ms[line.topic] == 0;
+    line.is_overtaken = line.kind == kAssigned ? member.unassigned <= 0
+                                               : story.deleted_topics.contains(line.topic) &&
+                                                     line.time_ms - line.first_ms < kDeletionWaitMs;
     if (line.kind == kAssigned && line.topic.empty() && !line.is_overtaken &&
         assigning.contains(line.subject))
       line.remark = " A group gives each partition to one member.";

@@ -110,6 +110,8 @@ TEST_F(TimelineLines, AClientMayAskForATopicThatItHasDeleted) {
   EXPECT_EQ(texts().front(), "! Asked for the unknown topic 't'.");
   add(Kind::kChangedTopic, "", "t").detail = "DeleteTopics";
   EXPECT_EQ(texts().front(), "Asked for the unknown topic 't'.");
+  events.front().time_ms += 5000;
+  EXPECT_EQ(texts().back(), "! Asked for the unknown topic 't'.");
 }
 
 }  // namespace
