@@ -1,5 +1,6 @@
 #include "common/encoding/text_encoding.h"
 
+#include <algorithm>
 #include <cstddef>
 
 namespace barnabas {
@@ -132,6 +133,13 @@ std::size_t utf8_prefix(std::string_view bytes) {
     at += length;
   }
   return at;
+}
+
+bool is_binary(std::string_view bytes) {
+  const auto is_control = [](unsigned char byte) {
+    return byte == 0x7f || (byte < ' ' && byte != '\t' && byte != '\n' && byte != '\r');
+  };
+  return std::ranges::any_of(bytes, is_control) || !is_utf8(bytes);
 }
 
 std::string latin1_to_utf8(std::string_view bytes) {

@@ -21,6 +21,8 @@ std::size_t utf8_prefix(std::string_view bytes);
 inline bool is_utf8(std::string_view bytes) {
   return utf8_prefix(bytes) == bytes.size();
 }
+// Not UTF-8, or with control characters other than tabs and line breaks. The console shows these in hex.
+bool is_binary(std::string_view bytes);
 
 // Converts ISO-8859-1 to UTF-8. Java's Properties.load(InputStream) reads files as ISO-8859-1.
 std::string latin1_to_utf8(std::string_view bytes);

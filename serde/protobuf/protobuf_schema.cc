@@ -1,5 +1,6 @@
 // Protobuf as a Schema.
 #include "common/encoding/base64.h"
+#include "common/encoding/text_encoding.h"
 #include "serde/protobuf/message_names.h"
 #include "serde/protobuf/records.h"
 #include "serde/varint.h"
@@ -172,6 +173,12 @@ Result<std::string, std::string> source_of(std::string_view text, const std::vec
 std::string message_name_in(const Schema& schema, ByteView payload) {
   if (schema.format() != Format::kProtobuf) return {};
   return static_cast<const protobuf::ProtobufSchema&>(schema).message_name_in(payload);
+}
+
+// A message with a string in field 1 may look like text after a line break.
+bool may_be_bare_protobuf(ByteView bytes) {
+  constexpr std::uint8_t kMinTag = 8;
+  return !bytes.empty() && bytes[0] >= kMinTag && (bytes[0] == '\n' || is_binary(as_text(bytes)));
 }
 
 std::optional<Buffer> guess_payload(const Schema& schema, ByteView message) {

@@ -4,6 +4,7 @@
 
 #include "client/registry/record_frame.h"
 #include "client/registry/subject_rules.h"
+#include "serde/protobuf/message_names.h"
 #include "tools/framework/property_options.h"
 #include "tools/framework/text_file.h"
 
@@ -104,6 +105,17 @@ std::string SchemaDecoder::decode(const client::ReceivedRecord& received, bool i
   std::string text = or_throw(known.schema->decode(frame.payload.view, form_));
   if (prints_ids_) text += id_separator_ + (frame.guid.empty() ? concat(frame.id) : frame.guid);
   return text;
+}
+
+std::optional<std::string> SchemaDecoder::decode_bare(std::string_view topic, bool is_key, ByteView bytes) {
+  if (!serde::may_be_bare_protobuf(bytes)) return std::nullopt;
+  const auto [latest, is_new] = latest_.try_emplace(client::subject_of(topic, is_key));
+  auto& [subject, schema] = *latest;
+  if (is_new) schema = registry_->by_version(subject).value_or(client::KnownSchema()).schema;
+  const auto payload = schema ? serde::guess_payload(*schema, bytes) : std::nullopt;
+  if (!payload) return std::nullopt;
+  auto text = schema->decode(*payload, form_);
+  return text ? std::optional(std::move(*text)) : std::nullopt;
 }
 
 }  // namespace barnabas::tools

@@ -1,6 +1,7 @@
 // Keys and values with schemas, as Confluent's console tools write and print them: one JSON value each.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -43,12 +44,16 @@ class SchemaDecoder {
   explicit SchemaDecoder(const Properties& properties);
   // The part is not null. Throws Failure.
   std::string decode(const client::ReceivedRecord& received, bool is_key) const;
+  // For Protobuf without a prefix; nothing unless the latest schema of the topic's subject fits. Asks the
+  // registry once for each subject, and ignores its errors, since the content may have no schema.
+  std::optional<std::string> decode_bare(std::string_view topic, bool is_key, ByteView bytes);
 
  private:
   std::shared_ptr<client::RegistryClient> registry_;
   bool prints_ids_;
   std::string id_separator_;
   serde::Form form_;
+  std::map<std::string, serde::SchemaPtr> latest_;  // by subject; null if there is none
 };
 
 }  // namespace barnabas::tools

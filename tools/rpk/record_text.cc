@@ -73,8 +73,10 @@ RecordText::Content RecordText::content_of(const client::ReceivedRecord& receive
   if (!bytes) return {};
   std::string stored(as_text(*bytes));
   if (!decoder_) return {std::move(stored)};
-  // A small number of 64 bits begins like a prefix with the id 0.
   const auto frame = client::frame_in(*received.record, is_key);
+  if (!frame)
+    if (auto text = decoder_->decode_bare(received.topic, is_key, *bytes)) return {std::move(text), true};
+  // A small number of 64 bits begins like a prefix with the id 0.
   if (!frame || (frame->guid.empty() && frame->id <= 0)) return {std::move(stored)};
   const auto began = std::chrono::steady_clock::now();
   try {

@@ -122,6 +122,14 @@ def test_values_are_encoded_and_decoded_by_schema(broker):
     assert errors("topic consume orders", code=0).count("without its schema") == 1
 
 
+def test_protobuf_without_a_prefix_is_decoded(broker):
+    schema = {"schemaType": "PROTOBUF", "schema": 'syntax = "proto3"; message Order { int32 id = 1; }'}
+    url = f"{broker.settings[REGISTRY]}/subjects/orders-value/versions"
+    eventually("the schema is registered", lambda: call("POST", url, schema))
+    output("topic produce orders -p0", "\x08\x07\n\x10\x07\ntext\n")
+    assert output("topic consume orders") == '{"id":7}\n\x10\x07\ntext\n'
+
+
 def test_a_group_continues_and_seeks():
     output("topic produce orders -p0", "a\nb\n")
     assert [output("topic consume orders -g billing -n1") for _ in range(2)] == ["a\n", "b\n"]

@@ -55,12 +55,8 @@ void RecordDecoder::decode_with_schema(Record& record, bool is_key, Decoding dec
 
 // The result names no schema id, so the record gets no prefix when it is written back.
 void RecordDecoder::decode_bare_protobuf(Record& record, bool is_key, serde::Form form) {
-  constexpr std::uint8_t kMinTag = 8;
   Buffer& bytes = is_key ? *record.key : *record.value;
-  // Text needs no registry. A message with a string in field 1 may look like text after a line break.
-  if (!has_registry_ || bytes.empty() || bytes[0] < kMinTag ||
-      (bytes[0] != '\n' && !scan::is_binary(as_text(bytes))) || !registry_.conversions.check())
-    return;
+  if (!has_registry_ || !serde::may_be_bare_protobuf(bytes) || !registry_.conversions.check()) return;
   const auto [latest, is_new] = latest_.try_emplace(client::subject_of(query_.topic, is_key));
   auto& [subject, schema] = *latest;
   if (is_new && outage_.empty() && registry_.sees(subject)) {

@@ -71,13 +71,6 @@ constexpr PlainFormat kPlainFormats[] = {
 
 }  // namespace
 
-bool is_binary(std::string_view bytes) {
-  const auto is_control = [](unsigned char byte) {
-    return byte == 0x7f || (byte < ' ' && byte != '\t' && byte != '\n' && byte != '\r');
-  };
-  return std::ranges::any_of(bytes, is_control) || !is_utf8(bytes);
-}
-
 void replace_by_json(Buffer& bytes, UsedSchema& used, Result<std::string, std::string> json) {
   if (json)
     used.stored = std::exchange(bytes, Buffer(json->begin(), json->end()));

@@ -11,9 +11,6 @@
 
 namespace barnabas::services::scan {
 
-// Not UTF-8, or with control characters other than tabs and line breaks. The console shows these in hex.
-bool is_binary(std::string_view bytes);
-
 // Moves the bytes into `used` and puts the JSON in their place, or notes the error there.
 void replace_by_json(Buffer& bytes, UsedSchema& used, Result<std::string, std::string> json);
 

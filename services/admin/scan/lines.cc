@@ -1,6 +1,7 @@
 #include "services/admin/scan/lines.h"
 
 #include "common/encoding/base64.h"
+#include "common/encoding/text_encoding.h"
 #include "services/admin/scan/formats.h"
 #include "services/admin/time_text.h"
 
