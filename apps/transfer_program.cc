@@ -15,11 +15,14 @@
 #include "apps/programs.h"
 #include "common/encoding/json.h"
 #include "network/http/urls.h"
+#include "services/doctor/wording.h"
 #include "tools/framework/print.h"
 #include "tools/tools.h"
 
 namespace barnabas::apps {
 namespace {
+
+using services::doctor::counted;
 
 constexpr std::chrono::seconds kExportTimeout(30);
 
@@ -145,7 +148,8 @@ int print_lines(tools::Arguments arguments) {
                             std::fflush(stdout) != 0))
       failure = concat("The output cannot be written: ", std::generic_category().message(errno), ".");
     if (!failure.empty())
-      return end_transfer(EXIT_FAILURE, concat("The export failed after ", count, " records. ", failure));
+      return end_transfer(EXIT_FAILURE,
+                          concat("The export failed after ", counted(count, "record"), ". ", failure));
     count += std::ranges::count(page.body, '\n');
     undecoded += count_in_header(page, "Barnabas-Undecoded-Records");
     without_schemas += count_in_header(page, "Barnabas-Missing-Schemas");
@@ -153,24 +157,26 @@ int print_lines(tools::Arguments arguments) {
     if (!decoding_error) decoding_error = header_of(page, "Barnabas-Decoding-Error");
     if (!hidden) hidden = header_of(page, "Barnabas-Hidden-Offsets");
     if (::isatty(STDOUT_FILENO) == 0)
-      show_progress(concat(count, " records in ", header_of(page, "Barnabas-Searched-Offsets").value_or(""),
-                           " of ", header_of(page, "Barnabas-Total-Offsets").value_or(""), " offsets"));
+      show_progress(concat(counted(count, "record"), " in ",
+                           header_of(page, "Barnabas-Searched-Offsets").value_or(""), " of ",
+                           header_of(page, "Barnabas-Total-Offsets").value_or(""), " offsets"));
   }
   if (undecoded > 0)
-    replace_progress(concat("Warning: ", undecoded,
-                            " records could not be decoded. Their lines have the bytes, and the reason in "
+    replace_progress(concat("Warning: ", counted(undecoded, "record"),
+                            " could not be decoded. Such a line has the bytes, and the reason in "
                             "key_decoding_error or value_decoding_error."));
   if (without_schemas > 0)
-    replace_progress(concat("Warning: ", without_schemas,
-                            " records seem to have schema ids, but the export lacks their schemas.",
+    replace_progress(concat("Warning: ", counted(without_schemas, "record"),
+                            " may have a schema that the export cannot read, so an import cannot check it.",
                             options.has("schema-registry") ? "" : " Pass --schema-registry."));
   const std::string warning = decoding_error ? " The filter saw only the bytes of some records: " +
                                                    http::percent_decode(*decoding_error).value_or("")
                                              : "";
-  return end_transfer(
-      EXIT_SUCCESS,
-      concat("Exported ", count, " records.",
-             hidden ? concat(" Open transactions hid the last ", *hidden, " offsets.") : "", warning));
+  return end_transfer(EXIT_SUCCESS, concat("Exported ", counted(count, "record"), ".",
+                                           hidden ? concat(" Open transactions hid the last ", *hidden,
+                                                           *hidden == "1" ? " offset." : " offsets.")
+                                                  : "",
+                                           warning));
 }
 
 int write_lines(tools::Arguments arguments) {
@@ -192,9 +198,8 @@ int write_lines(tools::Arguments arguments) {
   std::string key_hash = options.optional("key-hash").value_or("auto"), schema_ids;
   std::set<std::string> warnings;
   const auto fail = [&](std::string_view reason) {
-    return end_transfer(
-        EXIT_FAILURE, concat("The import failed after ", count, " records, in the part that begins at line ",
-                             line, ". ", reason));
+    return end_transfer(EXIT_FAILURE, concat("The import failed after ", counted(count, "record"),
+                                             ", in the part that begins at line ", line, ". ", reason));
   };
   for (auto part = parts.next(); !part || !part->empty(); part = parts.next()) {
     if (!part) return fail(part.error());
@@ -213,12 +218,12 @@ int write_lines(tools::Arguments arguments) {
           replace_progress("Warning: " + warning.get<std::string>());
     }
     line += std::ranges::count(*part, '\n');
-    show_progress(concat(count, " records"));
+    show_progress(counted(count, "record"));
   }
   return end_transfer(
       EXIT_SUCCESS,
-      concat(options.has("dry-run") ? "Checked " : "Imported ", count, " records.",
-             aborted > 0 ? concat(" Left out ", aborted, " aborted ones.") : "",
+      concat(options.has("dry-run") ? "Checked " : "Imported ", counted(count, "record"), ".",
+             aborted > 0 ? concat(" Left out ", counted(aborted, "aborted one"), ".") : "",
              key_hash != "auto" && key_hash != "murmur2" ? concat(" The hash of the keys is ", key_hash, ".")
                                                          : ""));
 }

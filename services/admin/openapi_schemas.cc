@@ -195,14 +195,14 @@ constexpr SchemaRow kSchemas[] = {
      "size:int64! type:string! schema_id:integer"},
     {"ProduceResponse", "The position of an appended record (error_code 200), or the error.",
      "error_code:integer! message:string cluster_id:string topic_name:string partition_id:integer "
-     "offset:int64 timestamp:datetime key:ProduceResponseData value:ProduceResponseData"},
+     "offset:int64 timestamp:datetime key:ProduceResponseData value:ProduceResponseData warning:string"},
     {"ProduceBatchRequestEntry", "A record of a batch.",
      "id:string! partition_id:integer headers:ProduceRequestHeader[] key:ProduceRequestData "
      "value:ProduceRequestData timestamp:datetime"},
     {"ProduceBatchRequest", "Records to append.", "entries:ProduceBatchRequestEntry[]!"},
     {"ProduceBatchSuccess", "The position of an appended record of a batch.",
      "id:string! cluster_id:string topic_name:string partition_id:integer offset:int64 timestamp:datetime "
-     "key:ProduceResponseData value:ProduceResponseData"},
+     "key:ProduceResponseData value:ProduceResponseData warning:string"},
     {"ProduceBatchFailure", "The error of a record of a batch.",
      "id:string! error_code:integer! message:string"},
     {"ProduceBatchResponse", "The results of the records of a batch.",
@@ -233,9 +233,9 @@ constexpr SchemaRow kSchemas[] = {
     {"RecordLineHeader", "A header. The formats are text (the default) or base64.",
      "name:string! name_format:string? value:string? value_format:string?"},
     {"RecordLineSchema",
-     "The origin of a schema id. The first line of a page with a digest has the bundle: the referenced "
-     "schemas, and then the schema itself.",
-     "cluster_id:string! has_registry_topic:boolean digest:string bundle:map[]"},
+     "The meaning of a schema id. The first line of a page with a digest has the bundle: the referenced "
+     "schemas, and then the schema itself. An import ignores the other fields.",
+     "digest:string bundle:map[] cluster_id:string has_registry_topic:boolean"},
     {"RecordLine",
      "A record with its stored bytes, as text or base64; an import also takes json. It ignores offset, "
      "timestamp_type, fields and what was decoded. The fields from topic on are for the lines of kcat -J.",

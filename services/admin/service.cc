@@ -1,13 +1,15 @@
 #include "services/admin/service.h"
 
 #include "services/admin/cluster/sampling/watch.h"
+#include "services/admin/scan/stored_schemas.h"
 
 namespace barnabas::services {
 
 Service::Service(ServiceParts parts)
     : ServiceParts(parts),
       watch(std::make_shared<cluster::Watch>(std::move(parts))),
-      producer(cluster::make_producer(*sender, kRecordsTimeout, producing)) {}
+      producer(cluster::make_producer(*sender, kRecordsTimeout, producing)),
+      schema_topic(std::make_shared<scan::SchemaTopicReader>()) {}
 
 // The response may end the last other owner of the service.
 void Service::run(std::chrono::milliseconds timeout, std::move_only_function<void(Requester&)> work) {

@@ -28,6 +28,9 @@ namespace barnabas::services {
 namespace cluster {
 class Watch;
 }
+namespace scan {
+class SchemaTopicReader;
+}
 
 inline constexpr std::string_view kNoRegistry =
     "There is no schema registry. Set barnabas.registry.listeners or admin.schema.registry.url in a broker, "
@@ -100,6 +103,7 @@ class Service : public ServiceParts, public std::enable_shared_from_this<Service
 
   const std::shared_ptr<cluster::Watch> watch;
   const std::shared_ptr<client::Producer> producer;
+  const std::shared_ptr<scan::SchemaTopicReader> schema_topic;
   // Each request that waits for a condition has a copy.
   const std::shared_ptr<const int> waits = std::make_shared<const int>();
 

@@ -73,7 +73,7 @@ ProducerSettings writer_settings(const Call& call) {
 }
 
 client::KeySamples recent_keys(const Call& call) {
-  const Ranges stored = stored_ranges(call, false);
+  const Ranges stored = stored_ranges(call, false, /*skips_offline=*/true);
   Ranges recent;
   for (const auto& [partition, end] : stored.end) {
     if (end == stored.first.at(partition) || recent.end.size() == kSampledPartitions) continue;

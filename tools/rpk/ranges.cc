@@ -9,7 +9,7 @@
 
 namespace barnabas::tools::rpk {
 
-Ranges stored_ranges(const Call& call, bool committed_only) {
+Ranges stored_ranges(const Call& call, bool committed_only, bool skips_offline) {
   AdminClient admin(call.admin());
   const std::vector<std::string> chosen = split(joined(call.values("partitions")), ',');
   std::set<std::string> missing(chosen.begin(), chosen.end());
@@ -17,10 +17,12 @@ Ranges stored_ranges(const Call& call, bool committed_only) {
   for (const Topic& topic : describe_topics(admin, call.arguments())) {
     for (const Partition& one : topic.partitions) {
       missing.erase(concat(one.index));
+      if (skips_offline && one.leader < 0) continue;
       if (chosen.empty() || std::ranges::count(chosen, concat(one.index)) > 0)
         partitions.push_back({topic.name, one.index});
     }
   }
+  if (partitions.empty() && skips_offline) return {};
   if (partitions.empty() || (call.is_own() && !missing.empty()))
     refuse("the topics have no such partitions: " + joined(missing));
   return {require_offsets(admin, partitions, kEarliest),

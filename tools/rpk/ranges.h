@@ -16,7 +16,7 @@ struct Ranges {
 };
 
 // All that the call's topics have now, or their partitions in --partitions.
-Ranges stored_ranges(const Call& call, bool committed_only);
+Ranges stored_ranges(const Call& call, bool committed_only, bool skips_offline = false);
 // With --read-committed. It creates no topics.
 ConsumerSettings reader_settings(const Call& call);
 

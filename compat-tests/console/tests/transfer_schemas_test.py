@@ -6,6 +6,7 @@ from playwright.sync_api import expect
 
 from console.stage import command, create, exported, write
 from harness.broker import free_ports
+from harness.layouts import AUTHORIZER
 from harness.rest import call
 from registry.stage import framed, read, record_type, register
 
@@ -49,7 +50,7 @@ def target(new_service):
 
 def test_schemas_travel_with_their_references(source, target):
     write(source.service, "orders", [{"value": framed(2, ORDER)}] * 4998)  # for several parts
-    lines = source.run("export", "orders").stdout
+    lines = source.run("export", "orders", registry=False).stdout
     assert target.run("import", "orders", "--dry-run", stdin=lines).returncode == 0
     assert "orders-value" not in call("GET", f"{target.url}/subjects")
     assert target.run("import", "orders", stdin=lines).returncode == 0
@@ -71,18 +72,53 @@ def test_schemas_travel_through_the_console(source, target, open_tab, tmp_path):
     assert target.decoded() == [DECODED] * 5000
 
 
-def test_ids_that_cannot_be_mapped_are_refused_only_by_another_cluster(source, target):
+def test_ids_that_cannot_be_mapped_are_refused_only_if_they_mean_another_schema(source, target):
     bare, full = source.run("export", "orders", registry=False).stdout, source.run("export", "orders").stdout
-    for lines, registry, reason in ((bare, False, b"lack schemas"), (bare, True, b"lack schemas"),
+    for lines, registry, reason in ((bare, False, b"2 means another schema"),
                                     (full, False, b"pass --schema-registry"),
                                     (full.splitlines()[1], True, b"bundle is missing"),
-                                    (full, True, b"cannot be registered for stock-value")):
+                                    (bare, True, b"cannot be registered for stock-value")):
         refused = target.run("import", "stock", stdin=lines, registry=registry)
         assert refused.returncode == 1 and reason in refused.stderr
         assert source.run("import", "stock", stdin=lines, registry=registry).returncode == 0
     assert "stock-value" not in call("GET", f"{source.url}/subjects")
     assert target.run("import", "stock", "--keep-schema-ids", stdin=full).returncode == 0
     assert read(target.service, "stock") == read(source.service, "orders")
+
+
+def test_mirrored_registries_need_no_option(source, new_service):
+    mirror = Site(new_service)
+    register(mirror.url, "price", record_type("Price", cents="long"))
+    lines = source.run("export", "orders", registry=False).stdout
+    assert b"2 is unknown" in mirror.run("import", "orders", stdin=lines, registry=False).stderr
+    register(mirror.url, "orders-value", record_type("Order", id="int", price="Price"),
+             references=[{"name": "Price", "subject": "price", "version": 1}])
+    done = mirror.run("import", "orders", stdin=lines, registry=False)
+    assert done.stderr == b"Imported 2 records.\n"
+    assert mirror.decoded() == [DECODED] * 2
+
+
+def test_a_hidden_topic_of_schemas_gives_only_a_warning(source, new_service):
+    guest = new_service({**AUTHORIZER, "allow.everyone.if.no.acl.found": "true"})
+    for topic in ("orders", "_schemas"):
+        create(guest, topic)
+    guest.tool("acls", "--add", "--allow-principal", "User:registry", "--topic", "_schemas")
+    lines = source.run("export", "orders", registry=False).stdout
+    done = command(guest, "import", "--topic", "orders", stdin=lines)
+    assert done.returncode == 0 and b"_schemas cannot be read" in done.stderr
+    back = command(guest, "export", "--topic", "orders")
+    assert b"2 records may have a schema" in back.stderr
+    assert source.run("import", "stock", stdin=back.stdout, registry=False).returncode == 0
+    assert read(source.service, "stock") == read(source.service, "orders")
+
+
+def test_a_schema_of_keys_and_values_gets_both_subjects(source, target, new_service):
+    write(source.service, "stock", [{"key": framed(1, b"\2"), "value": framed(1, b"\4")}])
+    lines = source.run("export", "stock", registry=False).stdout
+    for site, new_id in ((target, 3), (Site(new_service), 1)):
+        assert b"Imported 1 record." in site.run("import", "orders", stdin=lines).stderr
+        assert {"orders-key", "orders-value"} <= set(call("GET", f"{site.url}/subjects"))
+        assert read(site.service, "orders") == [(framed(new_id, b"\2"), framed(new_id, b"\4"))]
 
 
 def test_clusters_that_share_a_registry_need_no_option(source, new_service):
@@ -95,16 +131,19 @@ def test_clusters_that_share_a_registry_need_no_option(source, new_service):
     assert read(source.service, "stock") == read(source.service, "orders")
 
 
-def test_a_long_that_looks_like_a_record_with_a_schema_keeps_its_bytes(source, target):
-    write(source.service, "stock", [{"value": (7).to_bytes(8)}, {"value": framed(2, ORDER)}])
-    assert target.run("import", "orders", stdin=source.run("export", "stock").stdout).returncode == 0
-    assert read(target.service, "orders") == read(source.service, "stock")
+def test_values_that_only_resemble_frames_keep_their_bytes(source, target):
+    longs = [(7).to_bytes(8), framed(2, ORDER)]
+    write(source.service, "stock", [{"value": one} for one in (*longs, framed(99, b"x"), framed(2, b"\xff"))])
+    for registry in (True, False):
+        lines = source.run("export", "stock", registry=registry).stdout
+        assert target.run("import", "orders", stdin=lines, registry=registry).returncode == 0
+    assert read(target.service, "orders") == read(source.service, "stock") * 2
 
 
 def test_an_export_reports_what_it_cannot_decode(source):
     write(source.service, "orders", [{"value": framed(2, b"\xff")}, {"value": framed(99, b"\0")}])
     done = source.run("export", "orders")
     assert b"2 records could not be decoded" in done.stderr
-    assert b"1 records seem to have schema ids" in done.stderr
+    assert b"may have a schema" not in done.stderr
     assert [b"value_decoding_error" in one for one in done.stdout.splitlines()] == [False, False, True, True]
     assert source.run("import", "stock", stdin=done.stdout).returncode == 0

@@ -1,6 +1,7 @@
 """Export, import and the sending of many records: in the browser, over HTTP and as commands."""
 import http.client
 import json
+import subprocess
 import urllib.request
 
 import pytest
@@ -8,8 +9,10 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from playwright.sync_api import expect
 
 from console.stage import SMALL, command, create, exported, write
+from harness.broker import PROGRAM
 from harness.layouts import TOKEN
 from harness.rest import ask, call, cluster_url
+from harness.waiting import wait
 
 SETTINGS = SMALL
 pytestmark = pytest.mark.not_on(separate="the console sees no difference to `three`")
@@ -275,10 +278,34 @@ def test_keys_stay_in_the_partitions_that_their_producer_chose(service, endpoint
 
 
 @pytest.mark.quick
-def test_an_import_warns_if_no_hash_fits(service, name):
+def test_a_write_warns_if_no_hash_fits(service, endpoint, name):
     create(service, name, 6)
     write(service, name, [{"key": str(n), "partition": 0} for n in range(30)])
     assert b"do not show the hash" in command(service, "import", "--topic", name, stdin=b'{"key":"1"}').stderr
+    url = f"{cluster_url(endpoint)}/topics/{name}/records?key_hash=auto"
+    assert "do not show the hash" in call("POST", url, {"key": {"data": 1}})["warning"]
+    assert "warning" not in call("POST", url, {"value": {"data": 1}})
+
+
+@pytest.mark.parametrize("layout", ["three"])
+def test_the_hash_is_found_while_a_partition_is_offline(new_service):
+    own = new_service({})
+    create(own, "users", 6, 1)
+    write(own, "users", [{"key": f"user-{n}"} for n in range(60)])
+    keys = {one[0]: one[3].decode() for one in contents(own, "users", 6)}
+    own.brokers[-1].stop()
+    own.addresses.pop()
+    url = f"{cluster_url(own.endpoints[0])}/topics/users/records?key_hash=auto"
+
+    def online(address):
+        topic = Producer({"bootstrap.servers": address}).list_topics("users", 30).topics["users"]
+        return [number for number, one in topic.partitions.items() if one.leader >= 0]
+    wait("partitions are offline", lambda: all(len(online(one)) < 6 for one in own.addresses))
+    for number in online(own.address):
+        assert call("POST", url, {"key": {"type": "STRING", "data": keys[number]}})["partition_id"] == number
+    done = subprocess.run([PROGRAM, "topic", "produce", "users", "-b", own.address, "-K:"],
+                          input=f"{keys[number]}:v\n", capture_output=True, text=True, timeout=30, check=True)
+    assert "is crc32" in done.stderr
 
 
 @pytest.mark.quick

@@ -113,7 +113,8 @@ void write_records(Job& job, const Destination& to, const std::vector<NewRecord>
   if (error.kind == ClusterError::Kind::kUnknownTopicOrPartition) error.kind = ClusterError::Kind::kNotFound;
   error.message =
       concat(error.kind == ClusterError::Kind::kRetriable || !arrived ? "At least " : "", results->written,
-             " of these ", records.size(), " records were written. ", error.message);
+             records.size() == 1 ? " of 1 record was" : concat(" of these ", records.size(), " records were"),
+             " written. ", error.message);
   job.fail(std::move(error));
 }
 

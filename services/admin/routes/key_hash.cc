@@ -7,33 +7,51 @@
 namespace barnabas::services {
 namespace {
 
-Outcome<client::FoundKeyHash> sample_key_hash(Job& job, const std::string& topic) {
-  constexpr std::int32_t kSampledRecords = 500, kMaxSampledPartitions = 100;
+struct SampledKeyHash : client::FoundKeyHash {
+  bool has_offline = false;  // partitions, whose keys are missing
+};
+
+// One item for each read; an empty item stands for all partitions.
+std::vector<std::optional<std::int32_t>> partitions_to_sample(const Topic& topic, bool has_offline) {
+  constexpr std::size_t kMaxMerged = 100, kMaxSingle = 10;
+  std::vector<std::optional<std::int32_t>> chosen;
+  if (has_offline || topic.partitions.size() > kMaxMerged)
+    for (const Partition& one : topic.partitions)
+      if (one.leader >= 0 && chosen.size() < kMaxSingle) chosen.emplace_back(one.index);
+  if (chosen.empty()) chosen.emplace_back();
+  return chosen;
+}
+
+Outcome<SampledKeyHash> sample_key_hash(Job& job, const std::string& topic) {
+  constexpr std::int32_t kSampledRecords = 500;
   const auto topics = cluster::find_topics(job.requester, {topic});
   if (!topics) return unexpected(topics.error());
   if (topics->empty()) return cluster::refuse(ErrorCode::kUnknownTopicOrPartition);
   const auto partitions = static_cast<std::int32_t>(topics->front().partitions.size());
-  if (partitions < 2) return client::FoundKeyHash();
+  if (partitions < 2) return SampledKeyHash();
   if (!job.rights.allows(Operation::kRead, ResourceType::kTopic, topic, Audit::kAllowed))
     return cluster::refuse(ErrorCode::kTopicAuthorizationFailed);
-  RecordQuery query{
-      .topic = topic, .start = FromTail{kSampledRecords}, .limit = kSampledRecords, .max_bytes = 1 << 20};
-  // The two kinds of FNV-1a can agree on all keys of partition 0.
-  if (partitions > kMaxSampledPartitions) query.partition = 1;
+  const bool has_offline = cluster::first_offline(*topics).has_value();
+  const auto chosen = partitions_to_sample(topics->front(), has_offline);
+  const std::int32_t count = kSampledRecords / static_cast<std::int32_t>(chosen.size());
+  RecordQuery query{.topic = topic, .start = FromTail{count}, .limit = count, .max_bytes = 1 << 20};
   query.decode = [](Record& record) {
     record.value.reset();  // so that it does not count for max_bytes
     return true;
   };
-  const auto page = cluster::read_records(job.requester, std::move(query));
-  if (!page) return unexpected(page.error());
   client::KeySamples samples;
-  for (const Record& record : page->records)
-    if (record.key) samples.emplace(std::string(as_text(*record.key)), record.partition);
-  return client::detect_key_hash(samples, partitions);
+  for (const auto& partition : chosen) {
+    query.partition = partition;
+    const auto page = cluster::read_records(job.requester, query);
+    if (!page) return unexpected(page.error());
+    for (const Record& record : page->records)
+      if (record.key) samples.emplace(std::string(as_text(*record.key)), record.partition);
+  }
+  return SampledKeyHash{client::detect_key_hash(samples, partitions), has_offline};
 }
 
 Json get_key_hash(Job& job) {
-  const client::FoundKeyHash found = job.take(sample_key_hash(job, job.parameter("topic_name")));
+  const SampledKeyHash found = job.take(sample_key_hash(job, job.parameter("topic_name")));
   Json matches = Json::object();
   for (std::size_t at = 0; at < found.matches.size(); ++at)
     matches[std::string(client::kKeyHashNames[at])] = found.matches[at];
@@ -63,7 +81,8 @@ ChosenKeyHash key_hash_of_topic(Job& job, const std::string& topic) {
                     error.message;
     job.fail(std::move(error));
   }
-  if (found && (found->hash || found->matches.front() == found->keys)) return {found->or_default()};
+  if (found && (found->hash || (found->matches.front() == found->keys && !found->has_offline)))
+    return {found->or_default()};
   return {.warning = concat("The records of ", topic, found ? " do not show" : " cannot be read to find",
                             " the hash of its producers, so murmur2 places the keys.")};
 }

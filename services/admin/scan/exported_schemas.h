@@ -5,36 +5,41 @@
 
 namespace barnabas::services::scan {
 
-// For one page, on the job's thread. Asks the registry only for schemas with which the page was decoded.
+// For one page, on the job's thread. Looks for schemas only if a record begins like a frame.
 class ExportedSchemas {
  public:
-  // The job outlives the object.
+  // The job outlives the object. Blocks.
   ExportedSchemas(Job& job, std::string topic, const std::vector<Record>& page);
 
-  // An object with key_schema and value_schema, as far as the record names schemas. Each has cluster_id, and
-  // a digest if the schema is known. The first one with a digest also has the bundle. Blocks.
+  // An object with key_schema and value_schema, as far as the record has known schemas. Each has a digest.
+  // The first key and the first value with that digest also have the bundle. Blocks.
   Json marks_of(const Record& record);
-  // The records so far that have a mark without a digest.
+  // The records so far that seem to have a schema which cannot be looked up.
   std::int64_t missing_count() const { return missing_count_; }
 
  private:
   struct Known {
-    std::string digest = {};  // empty: the schema cannot be fetched
-    Json bundle = {};         // null once a line has it
-    std::vector<std::string> subjects = {};
+    std::optional<FoundBundle> found = {};
+    bool is_asked = false;
+    bool is_absent = false;  // the registry has no such schema
+    std::optional<serde::SchemaPtr> parsed = {};
+    std::array<bool, 2> is_sent = {};  // the bundle, with a value and with a key
   };
+  struct Part;
+  enum class Framed : std::uint8_t { kNo, kYes, kUnknown };
 
-  Json mark_of(const Record& record, bool is_key);
-  Known& look_up(const serde::Frame& frame);
+  Framed judge(const Part& part);
+  Known& look_up(const Part& part);
 
   Job& job_;
   CallerSchemas schemas_;
+  BundleFinder finder_;
   const std::string topic_;
-  Json origin_;  // the members that all marks have; null before the first one
   // Of values and keys. A large Long can look like a schema id with three bytes of data.
   std::array<bool, 2> has_longs_ = {};
   std::map<std::pair<std::int32_t, std::string>, Known> known_;
-  bool has_outage_ = false;
+  std::array<int, 2> misses_ = {};  // of look-ups in the registry, for values and keys
+  std::size_t parsed_bytes_ = 0;
   std::int64_t missing_count_ = 0;
 };
 

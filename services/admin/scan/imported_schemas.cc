@@ -1,14 +1,14 @@
 #include "services/admin/scan/imported_schemas.h"
 
-#include "client/admin/cluster.h"
 #include "client/registry/record_frame.h"
 
 namespace barnabas::services::scan {
 namespace {
 
 constexpr const char* kUncheckedIds =
-    "Some records seem to have schema ids, which stay unchanged. They are valid only with their original "
-    "registry.";
+    "Some records seem to have schema ids, which stay unchanged and unchecked. With another registry than "
+    "their "
+    "original one, they may mean other schemas. ";
 
 bool is_bundle_digest(std::string_view text) {
   return text.size() == 16 && text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
@@ -17,13 +17,14 @@ bool is_bundle_digest(std::string_view text) {
 }  // namespace
 
 ImportedSchemas::ImportedSchemas(Job& job, std::string_view earlier, std::set<std::string>& warnings)
-    : job_(job), schemas_(job.service, job.rights), warnings_(warnings) {
+    : job_(job), schemas_(job.service, job.rights), finder_(job, schemas_), warnings_(warnings) {
   if (earlier.empty()) return;
   for (const std::string& pair : split(earlier, '.')) {
-    const std::vector<std::string> parts = split(pair, '-');
+    const bool is_key = pair.starts_with('k');
+    const std::vector<std::string> parts = split(pair.substr(is_key ? 1 : 0), '-');
     const auto id = parts.size() == 2 ? parse_number<std::int32_t>(parts[1]) : std::nullopt;
     if (id && is_bundle_digest(parts[0]))
-      ids_[parts[0]] = *id;
+      ids_[{parts[0], is_key}] = *id;
     else
       job.bad_request("'schema_ids' must be that of the previous response.");
   }
@@ -36,40 +37,29 @@ void ImportedSchemas::add(const Json& line, NewRecord& record) {
     if (!frame) continue;
     const char* const name = is_key ? "key_schema" : "value_schema";
     const Json* mark = JsonFields(line).any(name);
-    if (mark == nullptr) {
-      if (is_likely_frame(*frame, bytes->size(), is_key)) warnings_.insert(kUncheckedIds);
+    if (mark == nullptr || !mark->contains("digest")) {
+      if (is_likely_frame(*frame, bytes->size(), is_key))
+        warnings_.insert(concat(kUncheckedIds, "Their lines have no schemas."));
       continue;
     }
     JsonFields fields(*mark);
-    const Origin origin{fields.required_text("cluster_id"),
-                        fields.boolean("has_registry_topic").value_or(true)};
-    if (const auto digest = fields.text("digest")) {
-      if (!is_bundle_digest(*digest)) fields.fail("'digest' must have 16 hexadecimal digits.");
-      Named& named = named_[{frame->id, frame->guid, *digest}];
-      named.origin = origin;
-      named.uses.push_back({&record, is_key});
-      if (const Json* bundle = fields.array("bundle")) named.bundle = bundle;
-    } else if (fields.error().empty()) {
-      keep_unchecked(origin,
-                     "The lines lack schemas. Export them with --schema-registry, or with the format auto.");
-    }
+    const std::string digest = fields.required_text("digest");
+    if (!is_bundle_digest(digest)) fields.fail("'digest' must have 16 hexadecimal digits.");
+    named_[{frame->id, frame->guid, digest, is_key}].push_back(&record);
+    if (const Json* bundle = fields.array("bundle")) bundles_[digest] = bundle;
     if (!fields.error().empty()) job_.bad_request(concat(name, ": ", fields.error()));
   }
 }
 
 void ImportedSchemas::apply(bool is_dry_run) {
-  for (const auto& [key, named] : named_) {
-    if (std::max(named_.size(), ids_.size()) > kMaxSchemas)
-      job_.refuse(concat("An import can map at most ", kMaxSchemas, " schemas."));
+  for (const auto& [named, records] : named_) {
+    if (schemas_.conversions.is_spent() || job_.requester.time_left() < std::chrono::seconds(1))
+      job_.refuse("The schemas of these records take too long to read. Send fewer records at a time.");
     if (job_.failed()) return;
-    const auto& [old_id, guid, digest] = key;
-    const std::int32_t id = id_for({old_id, guid}, digest, named, is_dry_run);
-    if (job_.failed()) return;
-    // A GUID is computed from the schema, its metadata and its references, so it never means another schema.
-    if (!guid.empty() && id != 0 && !schemas_.by_frame({0, guid}, {}))
-      job_.refuse(concat("The schema with the GUID ", guid, " gets another GUID in this registry."));
-    if (!guid.empty() || id == old_id) continue;
-    for (const auto& [record, is_key] : named.uses) {
+    const std::int32_t id = id_for(named, records.front()->topic, is_dry_run);
+    if (!named.guid.empty() || id == named.id) continue;
+    const bool is_key = named.is_key;
+    for (NewRecord* record : records) {
       const auto header = schema_header_in(record->headers, is_key);
       Buffer& prefix = header ? *record->headers[*header].second : is_key ? *record->key : *record->value;
       store_be(&prefix[1], id);
@@ -81,58 +71,60 @@ void ImportedSchemas::apply(bool is_dry_run) {
   }
 }
 
-std::int32_t ImportedSchemas::id_for(const serde::Frame& frame, const std::string& digest, const Named& named,
-                                     bool is_dry_run) {
-  if (!job_.service.has_registry()) outage_ = kNoRegistry;
-  if (outage_.empty()) {
-    if (const auto known = ids_.find(digest); known != ids_.end() && (known->second != 0 || is_dry_run))
-      return known->second;
-    const auto here = fetch_bundle(schemas_, frame);
-    if (here && bundle_digest(*here) == digest) return frame.id;
-    // A copy within a cluster needs no right on the subjects.
-    if (!here && (here.error().status() == 401 || here.error().status() == 403) &&
-        job_.ask(client::find_brokers()).cluster_id == named.origin.cluster_id) {
-      warnings_.insert(kUncheckedIds);
-      return frame.id;
-    }
-    if (!here && here.error().may_pass()) outage_ = here.error().message;
-    if (schemas_.conversions.is_spent())
-      job_.refuse("The schemas of these records take too long to read. Send fewer records at a time.");
+std::int32_t ImportedSchemas::id_for(const Named& named, const std::string& topic, bool is_dry_run) {
+  const auto known = ids_.find({named.digest, named.is_key});
+  if (known != ids_.end() && (known->second != 0 || is_dry_run)) return known->second;
+  const auto here = finder_.find({named.id, named.guid});
+  // A schema that this import has registered for keys also needs the subject of values, and the reverse.
+  const bool needs_subject = ids_.contains({named.digest, !named.is_key}) && bundles_.contains(named.digest);
+  if (here && here->digest == named.digest && !needs_subject) return named.id;
+  const bool is_down = !here && here.error().may_pass();
+  auto id = is_down ? unexpected(error_of_registry(here.error())) : map_schema(named, topic, is_dry_run);
+  if (id) return *id;
+  if (!here && here.error().status() == 403 && id.error().kind != ClusterError::Kind::kRetriable) {
+    warnings_.insert(concat(kUncheckedIds, here.error().message, " ", id.error().message));
+    return named.id;
   }
-  if (!outage_.empty()) {
-    keep_unchecked(named.origin, outage_);
-    return frame.id;
-  }
-  if (named.bundle == nullptr) {
-    job_.refuse(concat("The schema with the digest ", digest,
-                       " does not have its id in this registry, and the line with its bundle is missing."));
-    return frame.id;
-  }
+  const char* const finding =
+      here ? (here->digest == named.digest ? "lacks a subject" : "means another schema")
+      : here.error().code == client::RegistryError::kNoSchema ? "is unknown"
+                                                              : "cannot be checked";
+  id.error().message = concat(
+      "The schema id ", named.guid.empty() ? concat(named.id) : named.guid, " ", finding, " in the target. ",
+      id.error().message, " To write the bytes unchanged, use --keep-schema-ids or keep_schema_ids=true.");
+  job_.fail(std::move(id.error()));
+  return named.id;
+}
+
+Outcome<std::int32_t> ImportedSchemas::map_schema(const Named& named, const std::string& topic,
+                                                  bool is_dry_run) {
+  Job attempt(job_, job_.requester);
+  if (!job_.service.has_registry())
+    attempt.refuse(
+        "To map the ids, pass --schema-registry with the target's registry, or set admin.schema.registry.url "
+        "in the broker.");
+  if (!bundles_.contains(named.digest))
+    attempt.refuse(concat("The line with the digest ", named.digest, " and its bundle is missing."));
+  if (ids_.size() >= kMaxSchemas)
+    attempt.refuse(concat("An import can map at most ", kMaxSchemas, " schemas."));
+  std::int32_t id = 0;
+  if (!attempt.failed() && !is_dry_run)
+    id = register_bundle(attempt, schemas_, *bundles_.at(named.digest),
+                         client::subject_of(topic, named.is_key));
+  // A GUID is computed from the schema, its metadata and its references, so it never means another schema.
+  if (!named.guid.empty() && id != 0 && !schemas_.by_frame({0, named.guid}, {}))
+    attempt.refuse("The schema gets another GUID in this registry.");
+  if (attempt.failed()) return unexpected(attempt.error());
   warnings_.insert(
       "The records get the ids that their schemas have in this registry. A missing schema becomes the latest "
       "version of its subject.");
-  const auto& [record, is_key] = named.uses.front();
-  return ids_[digest] = is_dry_run ? 0
-                                   : register_bundle(job_, schemas_, *named.bundle,
-                                                     client::subject_of(record->topic, is_key));
-}
-
-// Refuses the ids of another cluster if each cluster stores a registry, or if this registry does not answer.
-// Other clusters may share one.
-void ImportedSchemas::keep_unchecked(const Origin& origin, std::string_view reason) {
-  const bool is_down = job_.service.has_registry() && !outage_.empty();
-  if (job_.failed() || (!unchecked_.insert(origin.cluster_id).second && !is_down)) return;
-  warnings_.insert(kUncheckedIds);
-  if (job_.ask(client::find_brokers()).cluster_id == origin.cluster_id) return;
-  if (!is_down && !(origin.has_registry_topic && has_registry_topic(job_).value_or(false))) return;
-  job_.refuse(concat("The records have schema ids of another cluster, which may mean other schemas here. ",
-                     reason,
-                     " To write the bytes unchanged, use --keep-schema-ids or keep_schema_ids=true."));
+  return ids_[{named.digest, named.is_key}] = id;
 }
 
 std::string ImportedSchemas::mapping() const {
   std::string text;
-  for (const auto& [digest, id] : ids_) text += concat(text.empty() ? "" : ".", digest, '-', id);
+  for (const auto& [use, id] : ids_)
+    text += concat(text.empty() ? "" : ".", use.second ? "k" : "", use.first, '-', id);
   return text;
 }
 

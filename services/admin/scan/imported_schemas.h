@@ -18,36 +18,28 @@ class ImportedSchemas {
   void add(const Json& line, NewRecord& record);
   // Registers the missing schemas, unless it is a dry run, and changes the ids in the records. Blocks.
   void apply(bool is_dry_run);
-  // "DIGEST-ID.DIGEST-ID". The id is 0 if a dry run has left out the registration.
+  // "DIGEST-ID.kDIGEST-ID", with k for keys. The id is 0 if a dry run has left out the registration.
   std::string mapping() const;
 
  private:
-  struct Use {
-    NewRecord* record;
-    bool is_key;
-  };
-  struct Origin {
-    std::string cluster_id = {};
-    bool has_registry_topic = true;
-  };
   struct Named {
-    Origin origin = {};
-    const Json* bundle = nullptr;
-    std::vector<Use> uses = {};
+    std::int32_t id;  // first, so that older schemas are registered first
+    std::string guid, digest;
+    bool is_key;
+
+    auto operator<=>(const Named&) const = default;
   };
 
-  std::int32_t id_for(const serde::Frame& frame, const std::string& digest, const Named& named,
-                      bool is_dry_run);
-  void keep_unchecked(const Origin& origin, std::string_view reason);
+  std::int32_t id_for(const Named& named, const std::string& topic, bool is_dry_run);
+  Outcome<std::int32_t> map_schema(const Named& named, const std::string& topic, bool is_dry_run);
 
   Job& job_;
   CallerSchemas schemas_;
+  BundleFinder finder_;
   std::set<std::string>& warnings_;
-  // By id, GUID and digest, so that older schemas are registered first.
-  std::map<std::tuple<std::int32_t, std::string, std::string>, Named> named_;
-  std::map<std::string, std::int32_t> ids_;  // by digest
-  std::set<std::string> unchecked_;          // ids of clusters
-  std::string outage_;
+  std::map<Named, std::vector<NewRecord*>> named_;
+  std::map<std::string, const Json*> bundles_;                // by digest
+  std::map<std::pair<std::string, bool>, std::int32_t> ids_;  // by digest and is_key
 };
 
 }  // namespace barnabas::services::scan

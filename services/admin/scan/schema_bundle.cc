@@ -3,12 +3,11 @@
 #include "common/encoding/hex.h"
 #include "common/hashing/digest.h"
 #include "network/http/urls.h"
-#include "services/admin/cluster/topics.h"
 
 namespace barnabas::services::scan {
 namespace {
 
-using BundledVersion = std::pair<std::string, std::int64_t>;  // with its subject
+constexpr std::chrono::seconds kSchemaTopicTimeout(15);
 
 unexpected<client::RegistryError> invalid_bundle(std::string message) {
   return unexpected(client::RegistryError{client::RegistryError::kInvalidSchema, std::move(message)});
@@ -20,23 +19,42 @@ Json bundle_item(const serde::Source& source) {
           {"references", serde::json_of(source.references)}};
 }
 
+client::FromRegistry<serde::Source> served_source(const CallerSchemas& schemas, const std::string& path) {
+  const auto body = schemas.ask(path);
+  if (!body) return unexpected(body.error());
+  auto source = serde::read_source(json::parse_or_null(*body));
+  if (!source || source->text.empty())
+    return unexpected(client::RegistryError{.message = "The registry's answer has no schema."});
+  return std::move(*source);
+}
+
+std::string bundle_digest(const Json::array_t& bundle) {
+  std::string content;
+  for (const Json& item : bundle) {
+    content += to_text(item.at("schemaType")) + to_text(item.at("schema"));
+    for (const Json& reference : item.at("references")) content += to_text(reference.at("name"));
+  }
+  return to_hex(sha256(as_bytes(content))).substr(0, 16);
+}
+
 struct BundleFetch {
-  client::FromRegistry<void> add(const std::string& path, std::string_view context) {
-    const auto body = schemas.ask(path);
-    if (!body) return unexpected(body.error());
-    auto source = serde::read_source(json::parse_or_null(*body));
-    if (!source || source->text.empty())
-      return unexpected(client::RegistryError{.message = "The registry's answer has no schema."});
+  client::FromRegistry<FoundBundle> run(client::FromRegistry<serde::Source> source,
+                                        std::vector<std::string> subjects) {
+    if (const auto added = add(std::move(source), "."); !added) return unexpected(added.error());
+    FoundBundle found{.digest = bundle_digest(items), .subjects = std::move(subjects)};
+    found.bundle = std::move(items);
+    return found;
+  }
+
+  client::FromRegistry<void> add(client::FromRegistry<serde::Source> source, std::string_view context) {
+    if (!source) return unexpected(source.error());
     bytes += source->text.size();
     if (seen.size() > serde::kMaxReferences || bytes > serde::kMaxSchemaBytes + serde::kMaxReferencedBytes)
       return invalid_bundle("The references of the schema are too many or too large.");
     for (auto& [name, subject, version] : source->references) {
       subject = serde::in_context(context, subject);
       if (!seen.emplace(subject, version).second) continue;
-      if (auto allowed = schemas.require(Operation::kDescribe, subject); !allowed) return allowed;
-      const std::string inner =
-          concat("/subjects/", http::percent_encode(subject), "/versions/", version, "?deleted=true");
-      if (auto added = add(inner, serde::context_of(subject)); !added) return added;
+      if (auto added = add(referenced({subject, version}), serde::context_of(subject)); !added) return added;
       items.back()["subject"] = subject;
       items.back()["version"] = version;
     }
@@ -44,9 +62,9 @@ struct BundleFetch {
     return {};
   }
 
-  const CallerSchemas& schemas;
+  std::function<client::FromRegistry<serde::Source>(const SubjectVersion&)> referenced;
   Json::array_t items = {};
-  std::set<BundledVersion> seen = {};
+  std::set<SubjectVersion> seen = {};
   std::size_t bytes = 0;
 };
 
@@ -85,40 +103,79 @@ bool is_likely_frame(const serde::Frame& frame, std::size_t bytes, bool is_key) 
   return bytes == sizeof(std::int64_t) ? !is_key && frame.id < 1 << 16 : frame.id < 1 << 18;
 }
 
-std::optional<bool> has_registry_topic(Job& job) {
-  const std::string& own = job.service.registry_topic;
-  const auto found = cluster::find_topics(job.requester, {own.empty() ? std::string("_schemas") : own});
-  if (!found && found.error().kind == ClusterError::Kind::kRetriable) job.fail(found.error());
-  return found ? std::optional(!found->empty()) : std::nullopt;
+client::FromRegistry<FoundBundle> BundleFinder::find(const serde::Frame& frame) {
+  if (!job_.service.has_registry()) return in_topic(frame);
+  auto served = in_registry(frame);
+  if (served || served.error().is_about_schema()) return served;
+  if (served.error().may_pass()) outage_ = served.error();
+  if (auto stored = in_topic(frame)) return stored;
+  return served;
 }
 
-client::FromRegistry<Json> fetch_bundle(CallerSchemas& schemas, const serde::Frame& frame) {
-  if (const auto visible = schemas.by_frame(frame, {}); !visible) return unexpected(visible.error());
-  BundleFetch fetch{schemas};
-  const auto added =
-      fetch.add(frame.guid.empty() ? concat("/schemas/ids/", frame.id) : "/schemas/guids/" + frame.guid, ".");
-  if (!added) return unexpected(added.error());
-  return Json(std::move(fetch.items));
+client::FromRegistry<FoundBundle> BundleFinder::in_registry(const serde::Frame& frame) {
+  if (outage_) return unexpected(*outage_);
+  if (const auto visible = schemas_.by_frame(frame, {}); !visible) return unexpected(visible.error());
+  auto subjects = schemas_.subjects_of(frame);
+  if (!subjects && subjects.error().may_pass()) return unexpected(subjects.error());
+  BundleFetch fetch{[this](const SubjectVersion& one) -> client::FromRegistry<serde::Source> {
+    if (auto allowed = schemas_.require(Operation::kDescribe, one.first); !allowed)
+      return unexpected(allowed.error());
+    return served_source(schemas_, concat("/subjects/", http::percent_encode(one.first), "/versions/",
+                                          one.second, "?deleted=true"));
+  }};
+  const std::string path =
+      frame.guid.empty() ? concat("/schemas/ids/", frame.id) : "/schemas/guids/" + frame.guid;
+  return fetch.run(served_source(schemas_, path), subjects.value_or(std::vector<std::string>()));
 }
 
-std::string bundle_digest(const Json& bundle) {
-  std::string content;
-  for (const Json& item : bundle) {
-    content += to_text(item.at("schemaType")) + to_text(item.at("schema"));
-    for (const Json& reference : item.at("references")) content += to_text(reference.at("name"));
+client::FromRegistry<FoundBundle> BundleFinder::in_topic(const serde::Frame& frame) {
+  using client::RegistryError;
+  if (!frame.guid.empty()) return unexpected(RegistryError{403, "Only a registry can look up a GUID."});
+  const std::string topic = job_.service.registry_topic.empty() ? "_schemas" : job_.service.registry_topic;
+  if (!stored_) {
+    if (job_.rights.allows(Operation::kRead, ResourceType::kTopic, topic, Audit::kAllowed))
+      stored_.emplace(job_.service.schema_topic->read(job_.requester.within(kSchemaTopicTimeout), topic));
+    else
+      stored_.emplace(cluster::refuse(ErrorCode::kTopicAuthorizationFailed));
   }
-  return to_hex(sha256(as_bytes(content))).substr(0, 16);
+  const SchemaTopicReader::Schemas& stored = *stored_;
+  if (!stored)
+    return unexpected(
+        RegistryError{stored.error().kind == ClusterError::Kind::kRetriable ? 503 : 403,
+                      concat("The topic ", topic, " cannot be read: ", stored.error().message)});
+  const StoredSchemas::Entry* entry = (*stored)->by_id(frame.id);
+  if (entry == nullptr) return unexpected(RegistryError{RegistryError::kNoSchema});
+  BundleFetch fetch{[&stored](const SubjectVersion& one) -> client::FromRegistry<serde::Source> {
+    if (const StoredSchemas::Entry* found = (*stored)->by_version(one)) return found->source;
+    return invalid_bundle(concat("The referenced version ", one.second, " of ", one.first, " is missing."));
+  }};
+  std::vector<std::string> subjects;
+  subjects.reserve(entry->versions.size());
+  for (const SubjectVersion& version : entry->versions) subjects.push_back(version.first);
+  return fetch.run(entry->source, std::move(subjects));
+}
+
+serde::SchemaPtr parse_bundle(const FoundBundle& found) {
+  const auto referenced = [&found](const serde::Reference& wanted) -> Result<serde::Source, std::string> {
+    for (const Json& item : found.bundle)
+      if (item.value("version", 0) == wanted.version && item.value("subject", "") == wanted.subject)
+        return serde::read_source(item);
+    return unexpected(std::string("The bundle lacks a reference."));
+  };
+  const auto source = serde::read_source(found.bundle.back());
+  if (!source) return nullptr;
+  return serde::parse_source(*source, ".", referenced, serde::Origin::kStored).value_or(nullptr);
 }
 
 std::int32_t register_bundle(Job& job, CallerSchemas& schemas, const Json& bundle,
                              const std::string& subject) {
   if (bundle.empty() || bundle.size() > serde::kMaxReferences + 1)
     job.bad_request(concat("A bundle must have 1 to ", serde::kMaxReferences + 1, " schemas."));
-  std::map<BundledVersion, std::int32_t> versions;  // in this registry
+  std::map<SubjectVersion, std::int32_t> versions;  // in this registry
   std::int64_t id = 0;
   for (const Json& item : bundle) {
     JsonFields fields(item);
-    const BundledVersion own(fields.text("subject").value_or(subject),
+    const SubjectVersion own(fields.text("subject").value_or(subject),
                              fields.integer("version", -1, INT32_MAX).value_or(0));
     auto source = serde::read_source(item);
     if (!source || !fields.error().empty()) job.bad_request(source ? fields.error() : source.error());
@@ -127,7 +184,7 @@ std::int32_t register_bundle(Job& job, CallerSchemas& schemas, const Json& bundl
     if (job.failed()) return 0;
     // Only references within the bundle are allowed, so the caller's rights cover all of them.
     for (serde::Reference& reference : source->references) {
-      const BundledVersion wanted(serde::in_context(serde::context_of(own.first), reference.subject),
+      const SubjectVersion wanted(serde::in_context(serde::context_of(own.first), reference.subject),
                                   reference.version);
       if (!versions.contains(wanted)) {
         job.bad_request(concat("A bundle lacks the referenced subject ", wanted.first, "."));

@@ -3,6 +3,7 @@
 
 #include "services/admin/caller_schemas.h"
 #include "services/admin/job.h"
+#include "services/admin/scan/stored_schemas.h"
 
 namespace barnabas::services::scan {
 
@@ -14,14 +15,36 @@ std::optional<serde::Frame> named_schema(ByteView bytes, const std::vector<Recor
 // Without a registry's confirmation: whether the frame is unlikely to be a number or other binary data.
 bool is_likely_frame(const serde::Frame& frame, std::size_t bytes, bool is_key);
 
-// Whether the cluster has the topic of a schema registry; none if it refuses to tell. Blocks.
-std::optional<bool> has_registry_topic(Job& job);
+struct FoundBundle {
+  // An array of {schema, schemaType, references}. The last item is the schema itself. The others are what it
+  // refers to, with their subjects and versions, each after those that it needs.
+  Json bundle = {};
+  std::string digest = {};  // 16 hexadecimal digits, which do not depend on ids, subjects and versions
+  std::vector<std::string> subjects = {};  // that have the schema
+};
 
-// A bundle is an array of {schema, schemaType, references}. The last item is the schema itself. The others
-// are what it refers to, with their subjects and versions, each after those that it needs. Blocks.
-client::FromRegistry<Json> fetch_bundle(CallerSchemas& schemas, const serde::Frame& frame);
-// Of a fetched bundle: 16 hexadecimal digits, which do not depend on ids, subjects and versions.
-std::string bundle_digest(const Json& bundle);
+// Finds what a frame means in the job's cluster, with the caller's rights. Asks the registry, or else reads
+// its topic. For one request, on the job's thread; both arguments outlive the object.
+class BundleFinder {
+ public:
+  BundleFinder(Job& job, CallerSchemas& schemas) : job_(job), schemas_(schemas) {}
+
+  // Only the code kNoSchema proves that there is no such schema. The status is 403 if the caller has no way
+  // to find out. Blocks.
+  client::FromRegistry<FoundBundle> find(const serde::Frame& frame);
+
+ private:
+  client::FromRegistry<FoundBundle> in_registry(const serde::Frame& frame);
+  client::FromRegistry<FoundBundle> in_topic(const serde::Frame& frame);
+
+  Job& job_;
+  CallerSchemas& schemas_;
+  std::optional<client::RegistryError> outage_;
+  std::optional<SchemaTopicReader::Schemas> stored_;
+};
+
+// Null if the schema is invalid.
+serde::SchemaPtr parse_bundle(const FoundBundle& found);
 // Registers what the registry lacks, and returns the schema's id. An item without a subject gets `subject`.
 // The bundle is any array. Blocks.
 std::int32_t register_bundle(Job& job, CallerSchemas& schemas, const Json& bundle,

@@ -196,7 +196,7 @@ Missing missing_records(Job& job, Progress& progress) {
   }
   if (progress.records >= count) return {};
   return {concat("Topic ", topic, " has ", progress.has_more ? "at least " : "", progress.records, " of ",
-                 count, " records.")};
+                 count, count == 1 ? " record." : " records.")};
 }
 
 }  // namespace barnabas::services::waits

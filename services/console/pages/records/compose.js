@@ -249,9 +249,10 @@ export function compose(topicName, decoded, stored) {
       headers: headers.read().filter((one) => !stale.includes(one?.name ?? "")),
     };
     const query = { key_hash: body.key && partition.value === "" ? hash.input.value : null };
-    /** @type {{partition_id: number, offset: Int}} */
+    /** @type {{partition_id: number, offset: Int, warning?: string}} */
     const written = await call("POST", v3("topics", topic.value, "records"), { query, body });
     toast(`Written to partition ${written.partition_id} of ${topic.value}, at offset ${written.offset}.`);
+    if (written.warning) toast(written.warning);
   };
   const body = [
     h("div", "pair uneven", field("Topic", topic), field("Partition", partition)),
