@@ -7,6 +7,7 @@ from playwright.sync_api import expect
 from console.stage import command, create, exported, write
 from harness.broker import free_ports
 from harness.layouts import AUTHORIZER
+from harness.nodes import CLUSTER_ID
 from harness.rest import call
 from registry.stage import framed, read, record_type, register
 
@@ -15,9 +16,9 @@ ORDER, DECODED = b"\x0e\xc4\x13", {"id": 7, "price": {"cents": 1250}}
 
 
 class Site:
-    def __init__(self, new_service):
+    def __init__(self, new_service, settings=None):
         self.url = f"http://127.0.0.1:{free_ports(1)[0]}"
-        self.service = new_service({"barnabas.registry.listeners": self.url})
+        self.service = new_service({"barnabas.registry.listeners": self.url, **(settings or {})})
         for topic in ("orders", "stock"):
             create(self.service, topic)
 
@@ -86,6 +87,27 @@ def test_ids_that_cannot_be_mapped_are_refused_only_if_they_mean_another_schema(
     assert read(target.service, "stock") == read(source.service, "orders")
 
 
+def test_equal_cluster_ids_do_not_prove_equal_schemas(new_service):
+    first, second = (Site(new_service, {"barnabas.cluster.id": CLUSTER_ID}) for _ in range(2))
+    assert register(first.url, "orders-value", record_type("Order", id="int", cents="int")) == 1
+    assert register(second.url, "stock-value", record_type("Stock", count="int", shelf="int")) == 1
+    write(first.service, "orders", [{"value": framed(1, ORDER)}])
+    lines = first.run("export", "orders", registry=False).stdout
+    assert b"1 means another schema" in second.run("import", "orders", stdin=lines, registry=False).stderr
+    assert second.run("import", "orders", stdin=lines).returncode == 0
+    assert second.decoded() == [{"id": 7, "cents": 1250}]
+
+
+def test_an_outage_of_the_registry_stops_only_imports_that_need_it(source, target):
+    source.url = target.url = f"http://127.0.0.1:{free_ports(1)[0]}"
+    lines = source.run("export", "orders").stdout
+    assert source.run("import", "stock", stdin=lines).stderr == b"Imported 2 records.\n"
+    assert read(source.service, "stock") == read(source.service, "orders")
+    refused = target.run("import", "orders", stdin=lines)
+    assert refused.returncode == 1 and b"2 means another schema" in refused.stderr
+    assert read(target.service, "orders") == []
+
+
 def test_mirrored_registries_need_no_option(source, new_service):
     mirror = Site(new_service)
     register(mirror.url, "price", record_type("Price", cents="long"))
@@ -113,6 +135,7 @@ def test_a_hidden_topic_of_schemas_gives_only_a_warning(source, new_service):
 
 
 def test_a_schema_of_keys_and_values_gets_both_subjects(source, target, new_service):
+    assert register(source.url, "stock-key", record_type("Price", cents="long")) == 1
     write(source.service, "stock", [{"key": framed(1, b"\2"), "value": framed(1, b"\4")}])
     lines = source.run("export", "stock", registry=False).stdout
     for site, new_id in ((target, 3), (Site(new_service), 1)):
