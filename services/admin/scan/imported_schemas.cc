@@ -7,8 +7,7 @@ namespace {
 
 constexpr const char* kUncheckedIds =
     "Some records seem to have schema ids, which stay unchanged and unchecked. With another registry than "
-    "their "
-    "original one, they may mean other schemas. ";
+    "their original one, they may mean other schemas. ";
 
 bool is_bundle_digest(std::string_view text) {
   return text.size() == 16 && text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
@@ -81,7 +80,8 @@ std::int32_t ImportedSchemas::id_for(const Named& named, const std::string& topi
   const bool is_down = !here && here.error().may_pass();
   auto id = is_down ? unexpected(error_of_registry(here.error())) : map_schema(named, topic, is_dry_run);
   if (id) return *id;
-  if (!here && here.error().status() == 403 && id.error().kind != ClusterError::Kind::kRetriable) {
+  const bool is_denied = !here && (here.error().status() == 401 || here.error().status() == 403);
+  if (is_denied && id.error().kind != ClusterError::Kind::kRetriable) {
     warnings_.insert(concat(kUncheckedIds, here.error().message, " ", id.error().message));
     return named.id;
   }
