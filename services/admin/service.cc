@@ -9,7 +9,8 @@ Service::Service(ServiceParts parts)
     : ServiceParts(parts),
       watch(std::make_shared<cluster::Watch>(std::move(parts))),
       producer(cluster::make_producer(*sender, kRecordsTimeout, producing)),
-      schema_topic(std::make_shared<scan::SchemaTopicReader>()) {}
+      schema_topic(std::make_shared<scan::SchemaTopicReader>(unfiltered != nullptr ? *unfiltered : *sender)) {
+}
 
 // The response may end the last other owner of the service.
 void Service::run(std::chrono::milliseconds timeout, std::move_only_function<void(Requester&)> work) {

@@ -1,5 +1,8 @@
 #include "services/admin/scan/stored_schemas.h"
 
+#include <atomic>
+
+#include "common/resources/large_work.h"
 #include "common/resources/memory_shares.h"
 #include "services/admin/cluster/records.h"
 #include "services/admin/job.h"
@@ -7,12 +10,14 @@
 namespace barnabas::services::scan {
 namespace {
 
-SchemaTopicReader::Schemas read_schema_topic(Requester& requester, const std::string& topic,
-                                             std::int64_t end) {
+constexpr std::chrono::seconds kSchemaTopicLifetime(30);
+std::atomic<std::size_t> kept_schema_topic_bytes = 0;
+
+SchemaTopicReader::Schemas read_schema_topic(Requester& requester, const std::string& topic, std::int64_t end,
+                                             std::size_t& bytes) {
   constexpr std::size_t kBytesPerVersion = 400;  // about the nodes of the maps
   const std::size_t most_bytes = shares::kSchemaCache.size();
   auto schemas = std::make_shared<StoredSchemas>();
-  std::size_t bytes = 0;
   for (std::int64_t next = 0; next < end;) {
     const auto page = cluster::read_records(
         requester,
@@ -23,6 +28,7 @@ SchemaTopicReader::Schemas read_schema_topic(Requester& requester, const std::st
       if (bytes > most_bytes)
         return unexpected(ClusterError(ClusterError::Kind::kTooLarge,
                                        concat("Its records need more than ", most_bytes >> 20, " MiB.")));
+      LargeWork::note(bytes);
       schemas->apply(record);
     }
     if (page->partitions.front().next_offset <= next) return cluster::refuse(ErrorCode::kOffsetNotAvailable);
@@ -73,6 +79,28 @@ const StoredSchemas::Entry* StoredSchemas::by_version(const SubjectVersion& vers
   return found != ids_.end() ? &entries_.at(found->second) : nullptr;
 }
 
+struct SchemaTopicReader::Kept {
+  Kept(Stamp of_topic, Schemas result, std::size_t size)
+      : stamp(std::move(of_topic)), schemas(std::move(result)), bytes(size) {
+    kept_schema_topic_bytes += bytes;
+  }
+  Kept(const Kept&) = delete;
+  Kept& operator=(const Kept&) = delete;
+  ~Kept() { kept_schema_topic_bytes -= bytes; }
+
+  const Stamp stamp;
+  const Schemas schemas;
+  const std::size_t bytes;
+};
+
+void SchemaTopicReader::keep(const Stamp& stamp, Schemas schemas, std::size_t bytes) {
+  const auto kept = std::make_shared<const Kept>(stamp, std::move(schemas), bytes);
+  if (kept_schema_topic_bytes > shares::kSchemaCache.size()) return;
+  timers_.after(kSchemaTopicLifetime, [kept](const Result<void, client::Error>&) {});
+  const MutexLock lock(mutex_);
+  last_ = kept;
+}
+
 SchemaTopicReader::Schemas SchemaTopicReader::read(Requester requester, const std::string& topic) {
   // This also lets the brokers check the right to read.
   const auto first =
@@ -83,14 +111,12 @@ SchemaTopicReader::Schemas SchemaTopicReader::read(Requester requester, const st
                     first->records.empty() ? 0 : first->records.front().timestamp_ms);
   {
     const MutexLock lock(mutex_);
-    if (stamp_ == stamp) return last_;
+    if (const auto kept = last_.lock(); kept && kept->stamp == stamp) return kept->schemas;
   }
-  Schemas schemas = read_schema_topic(requester, topic, end);
-  if (schemas || schemas.error().kind == ClusterError::Kind::kTooLarge) {
-    const MutexLock lock(mutex_);
-    stamp_ = stamp;
-    last_ = schemas;
-  }
+  std::size_t bytes = 0;
+  Schemas schemas = read_schema_topic(requester, topic, end, bytes);
+  if (schemas || schemas.error().kind == ClusterError::Kind::kTooLarge)
+    keep(stamp, schemas, schemas ? bytes : 0);
   return schemas;
 }
 

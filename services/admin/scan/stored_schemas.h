@@ -5,6 +5,7 @@
 #include <set>
 
 #include "client/registry/registry_client.h"
+#include "client/sender.h"
 #include "services/admin/model.h"
 
 namespace barnabas::services::scan {
@@ -34,22 +35,28 @@ class StoredSchemas {
   std::map<SubjectVersion, Id> ids_;
 };
 
-// Keeps the last result until the topic changes, so that the pages of a transfer share it. One for each
-// service; any thread.
+// Keeps the last result for some seconds, so that the pages of a transfer share it. Each service has its own,
+// since the callers of a proxy see different topics. All share one limit of memory. Any thread.
 class SchemaTopicReader {
  public:
   using Schemas = Outcome<std::shared_ptr<const StoredSchemas>>;
-
-  // Does not check the rights of an HTTP user. Blocks.
-  Schemas read(Requester requester, const std::string& topic);
-
- private:
   // The topic's id, end offset and first timestamp. Old servers have no ids.
   using Stamp = std::tuple<Uuid, std::int64_t, std::int64_t>;
 
+  // The sender outlives the object.
+  explicit SchemaTopicReader(client::Sender& timers) : timers_(timers) {}
+
+  // Does not check the rights of an HTTP user. Blocks.
+  Schemas read(Requester requester, const std::string& topic);
+  // Does nothing if the limit has no room for so many bytes.
+  void keep(const Stamp& stamp, Schemas schemas, std::size_t bytes);
+
+ private:
+  struct Kept;
+
+  client::Sender& timers_;
   Mutex mutex_;
-  std::optional<Stamp> stamp_ GUARDED_BY(mutex_);
-  Schemas last_ GUARDED_BY(mutex_);
+  std::weak_ptr<const Kept> last_ GUARDED_BY(mutex_);  // a timer owns it
 };
 
 }  // namespace barnabas::services::scan

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "common/resources/memory_shares.h"
 #include "common/strings/text.h"
 
 namespace barnabas::services::scan {
@@ -35,6 +36,29 @@ TEST(StoredSchemasTest, IgnoresOtherContextsLostRacesAndInvalidRecords) {
   ASSERT_NE(schemas.by_id(7), nullptr);
   EXPECT_EQ(schemas.by_id(7)->source.text, "first");
   EXPECT_EQ(schemas.by_id(8), nullptr);
+}
+
+struct SchemaTopicTimers final : client::Sender {
+  void send(client::Target, std::unique_ptr<client::Call>) override {}
+  void after(std::chrono::milliseconds, client::Callback<void> done) override {
+    waiting.push_back(std::move(done));
+  }
+
+  std::vector<client::Callback<void>> waiting;
+};
+
+TEST(SchemaTopicReaderTest, AllReadersShareOneLimitUntilTheirTimersEnd) {
+  SchemaTopicTimers timers;
+  SchemaTopicReader first(timers), second(timers);
+  const auto schemas = std::make_shared<const StoredSchemas>();
+  const std::size_t bytes = shares::kSchemaCache.size() / 3 * 2;
+  first.keep({}, schemas, bytes);
+  second.keep({}, schemas, bytes);
+  EXPECT_EQ(schemas.use_count(), 2);
+  timers.waiting.clear();
+  EXPECT_EQ(schemas.use_count(), 1);
+  second.keep({}, schemas, bytes);
+  EXPECT_EQ(schemas.use_count(), 2);
 }
 
 }  // namespace
