@@ -68,6 +68,7 @@ struct Unplaced {
 
 struct Plan {
   // At most one for each partition.
+  // Start them in this order: repairs come first, and the next plan may undo a move that is started early.
   std::vector<Move> moves;
   // The partitions that cannot be repaired. They lose no replica for that.
   std::vector<Unplaced> unplaced;
@@ -75,5 +76,11 @@ struct Plan {
 
 // The cluster after the moves gives an empty plan for the same goal.
 Plan plan(const Cluster& cluster, Goal goal);
+
+// Returns the replicas of new partitions, with even leaders and varied second replicas. The order of the
+// brokers breaks ties. Unlike in a plan, a resting broker can become a follower, after the usable brokers of
+// its rack. The result is empty if no broker is usable, or if too few are not leaving.
+std::vector<std::vector<std::int32_t>> place(std::vector<Broker> brokers, std::size_t partitions,
+                                             std::size_t replicas);
 
 }  // namespace barnabas::controller::planner

@@ -1,0 +1,1 @@
+barnabas_folder(NAME controller_planner NEEDS common)
