@@ -22,10 +22,9 @@ struct PlacementRequest {
   std::int16_t replication_factor = 1;
 };
 
-// Returns the replicas of each partition, preferred leader first, with Kafka's striped placement: round robin
-// over the racks (sorted by name) and over the brokers of each rack. Both start at a random position, which
-// advances by one with each partition. The first replica is always an unfenced broker; within a rack, fenced
-// brokers come last. The error is a message for the user.
+// Returns the replicas of each partition, preferred leader first, spread over the racks and the brokers. The
+// first replica is always an unfenced broker; within a rack, fenced brokers come last. The error is a message
+// for the user.
 ApiResult<std::vector<std::vector<std::int32_t>>> place_replicas(const PlacementRequest& request,
                                                                  std::vector<UsableBroker> brokers,
                                                                  Random& random);

@@ -44,6 +44,29 @@ TEST(PlacementTest, ReplicasAreSpreadOverBrokersAndRacks) {
   }
 }
 
+TEST(PlacementTest, LeadersAreEvenAndHaveManySuccessors) {
+  std::vector<UsableBroker> brokers;
+  for (std::int32_t id = 0; id < 9; ++id) brokers.push_back({id, std::to_string(id % 3), false});
+  for (std::uint64_t seed = 0; seed < 50; ++seed) {
+    const auto placed = place_replicas({180, 3}, brokers, *seeded_random(seed));
+    ASSERT_TRUE(placed);
+    std::map<std::int32_t, std::multiset<std::int32_t>> successors;
+    for (const auto& partition : *placed) successors[partition[0]].insert(partition[1]);
+    for (const auto& [leader, all] : successors) {
+      EXPECT_EQ(all.size(), 20u) << seed;
+      for (const std::int32_t id : all) EXPECT_LE(all.count(id), 5u) << seed;
+    }
+  }
+}
+
+TEST(PlacementTest, SmallTopicsGetDifferentReplicas) {
+  const auto random = seeded_random(3);
+  std::set<std::vector<std::int32_t>> seen;
+  for (int topic = 0; topic < 100; ++topic)
+    seen.insert(place_replicas({1, 2}, {{1, {}, false}, {2, {}, false}, {3, {}, false}}, *random)->front());
+  EXPECT_EQ(seen.size(), 6u);
+}
+
 TEST(PlacementTest, FencedBrokersComeLastAndNeverLead) {
   const std::vector<UsableBroker> brokers{
       {1, std::nullopt, true}, {2, std::nullopt, false}, {3, std::nullopt, true}};
