@@ -63,6 +63,20 @@ void AdminClient::wait_for(const std::future<void>& arrival) {
     if (stop_is_overdue(began)) stop();
 }
 
+bool AdminClient::is_live(std::int32_t broker) {
+  return std::ranges::count(nodes().nodes, broker, &client::Node::id) != 0;
+}
+
+bool AdminClient::wait_while_live(std::int32_t broker, const std::future<void>& arrival) {
+  const auto began = std::chrono::steady_clock::now();
+  while (arrival.wait_for(std::chrono::milliseconds(500)) != std::future_status::ready) {
+    if (stop_is_overdue(began)) stop();
+    nodes_ = call(client::find_brokers());
+    if (!is_live(broker)) return false;
+  }
+  return true;
+}
+
 void AdminClient::stop() {
   if (cluster_) cluster_->stop();
   if (controllers_) controllers_->stop();

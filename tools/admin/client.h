@@ -68,6 +68,20 @@ class AdminClient {
     return outcome;
   }
 
+  // As attempt(), for a request to one broker. Returns nothing if the broker is fenced, or once it is.
+  template <class T>
+  std::optional<Result<T, client::Error>> attempt_if_live(std::int32_t broker, client::AdminCall<T> wanted) {
+    if (uses_controllers()) return attempt(std::move(wanted));
+    if (!is_live(broker)) return std::nullopt;
+    const std::string_view name = wanted.name;
+    client::Pending<T> pending(
+        [&](client::Callback<T> done) { admin().run(std::move(wanted), std::move(done)); });
+    if (!wait_while_live(broker, pending.arrival())) return std::nullopt;
+    auto outcome = pending.get();
+    if (!outcome && outcome.error().kind != client::Error::Kind::kRefused) fail(name, outcome.error());
+    return outcome;
+  }
+
   // As call(), for a function that gets a client::Admin and a callback. `name` is as in client::AdminCall.
   template <class T, class Begin>
   T wait(std::string_view name, Begin begin) {
@@ -102,6 +116,9 @@ class AdminClient {
   client::Admin admin() const;
   // Stops the client if a stop signal is overdue meanwhile.
   void wait_for(const std::future<void>& arrival);
+  bool is_live(std::int32_t broker);
+  // Returns false if the broker is fenced first. Refreshes nodes() meanwhile.
+  bool wait_while_live(std::int32_t broker, const std::future<void>& arrival);
 
   AdminSettings settings_;
   network::IoThreads threads_{{.threads = 1, .name = "admin"}};

@@ -19,12 +19,15 @@ std::map<Replica, ReplicaLogDirs> find_log_dirs(AdminClient& admin, const std::s
     held[replica.broker].insert(replica.partition);
   }
   for (const auto& [broker, partitions] : held) {
-    for (const client::LogDir& dir : admin.call(client::describe_log_dirs(broker, partitions))) {
+    auto dirs = admin.attempt_if_live(broker, client::describe_log_dirs(broker, partitions));
+    if (!dirs) continue;
+    for (const client::LogDir& dir : value_of(std::move(*dirs))) {
       for (const auto& topic : dir.topics) {
         for (const auto& partition : topic.partitions) {
           const auto found = out.find({broker, {topic.name, partition.partition_index}});
           if (found == out.end()) continue;
           (partition.is_future_key ? found->second.future : found->second.current) = dir.log_dir;
+          if (!partition.is_future_key) found->second.bytes = partition.partition_size;
         }
       }
     }
@@ -37,7 +40,9 @@ std::set<Replica> move_to_log_dirs(AdminClient& admin, const std::map<Replica, s
   for (const auto& [replica, path] : log_dirs) moves[replica.broker][replica.partition] = path;
   std::set<Replica> accepted;
   for (const auto& [broker, paths] : moves) {
-    for (const auto& [partition, outcome] : admin.call(client::move_to_log_dirs(broker, paths))) {
+    auto outcomes = admin.attempt_if_live(broker, client::move_to_log_dirs(broker, paths));
+    if (!outcomes) continue;
+    for (const auto& [partition, outcome] : value_of(std::move(*outcomes))) {
       const Replica replica{broker, partition};
       if (outcome) accepted.insert(replica);
       if (outcome || outcome.error().code == ErrorCode::kReplicaNotAvailable) continue;

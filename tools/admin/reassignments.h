@@ -26,11 +26,13 @@ struct Replica {
 struct ReplicaLogDirs {
   std::optional<std::string> current;
   std::optional<std::string> future;  // where the broker moves the replica
+  std::int64_t bytes = 0;
 };
+// The replicas of a broker that is down have no directories.
 std::map<Replica, ReplicaLogDirs> find_log_dirs(AdminClient& admin, const std::set<Replica>& replicas);
 
 // Starts to move replicas to other log directories of their brokers. Returns the replicas whose brokers have
-// accepted that; the others do not exist yet. Throws Failure for other errors.
+// accepted that; the others do not exist yet, or their broker is down. Throws Failure for other errors.
 std::set<Replica> move_to_log_dirs(AdminClient& admin, const std::map<Replica, std::string>& log_dirs);
 
 }  // namespace barnabas::tools

@@ -167,13 +167,17 @@ void verify_reassignment(AdminClient& admin, const ReassignmentFile& file, bool 
   if (!moves_partitions && !moves_replicas && !preserves_throttles) clear_throttles(admin, file.assignment());
 }
 
-// The assignment as JSON, with the log directories where the replicas are.
-std::string described_json(AdminClient& admin, const Assignment& assignment) {
+std::map<Replica, ReplicaLogDirs> stored_replicas(AdminClient& admin, const Assignment& assignment) {
   std::set<Replica> replicas;
   for (const auto& [partition, brokers] : assignment)
     for (const std::int32_t broker : brokers) replicas.insert({broker, partition});
+  return find_log_dirs(admin, replicas);
+}
+
+// The assignment as JSON, with the log directories where the replicas are.
+std::string described_json(const Assignment& assignment, const std::map<Replica, ReplicaLogDirs>& stored) {
   std::map<Replica, std::string> log_dirs;
-  for (const auto& [replica, dirs] : find_log_dirs(admin, replicas))
+  for (const auto& [replica, dirs] : stored)
     if (dirs.current) log_dirs[replica] = *dirs.current;
   return reassignment_json(assignment, log_dirs);
 }
@@ -198,6 +202,7 @@ void generate_reassignment(AdminClient& admin, const Options& options) {
     for (const Partition& partition : topic->partitions)
       current[{name, partition.index}] = partition.replicas;
   }
+  const auto stored = stored_replicas(admin, current);
   std::vector<client::Node> brokers;
   std::size_t with_rack = 0;
   for (client::Node broker : admin.nodes().nodes) {
@@ -211,8 +216,8 @@ void generate_reassignment(AdminClient& admin, const Options& options) {
         "org.apache.kafka.tools.AdminOperationException",
         "Only some brokers have a rack. Set broker.rack on all, or ignore racks with --disable-rack-aware.");
   }
-  const Assignment proposed = propose_assignment(current, brokers, *system_random());
-  print_line("Current partition replica assignment\n", described_json(admin, current), "\n");
+  const Assignment proposed = propose_assignment(current, brokers, *system_random(), stored);
+  print_line("Current partition replica assignment\n", described_json(current, stored), "\n");
   print_line("Proposed partition reassignment configuration\n", reassignment_json(proposed));
 }
 
@@ -239,17 +244,20 @@ void start_moves(AdminClient& admin, std::map<Replica, std::string> log_dirs, co
 // Throws Failure unless all brokers and partitions exist. Returns the present replicas of the partitions.
 Assignment check_targets(AdminClient& admin, const Assignment& proposed,
                          const std::set<TopicPartition>& names) {
+  Assignment current = current_assignment(admin, names);
   std::set<std::int32_t> known;
   for (const client::Node& broker : admin.nodes().nodes) known.insert(broker.id);
   for (const auto& [partition, brokers] : proposed) {
     for (const std::int32_t broker : brokers) {
-      if (!known.contains(broker)) {
+      // A broker that is down may keep its replica.
+      const bool stays =
+          current.contains(partition) && std::ranges::count(current.at(partition), broker) != 0;
+      if (!stays && !known.contains(broker)) {
         throw Failure("org.apache.kafka.tools.AdminCommandFailedException",
                       concat("Unknown broker id ", broker));
       }
     }
   }
-  Assignment current = current_assignment(admin, names);
   std::vector<TopicPartition> missing;
   for (const TopicPartition& name : names) {
     if (current.contains(name)) continue;
@@ -282,7 +290,8 @@ void execute_reassignment(AdminClient& admin, const ReassignmentFile& file, cons
   }
   const Assignment proposed = file.assignment();
   const Assignment current = check_targets(admin, proposed, file.names());
-  print_line("Current partition replica assignment\n\n", described_json(admin, current),
+  print_line("Current partition replica assignment\n\n",
+             described_json(current, stored_replicas(admin, current)),
              "\n\nSave this to use as the --reassignment-json-file option during rollback");
   const auto throttle = options.number<std::int64_t>("throttle").value_or(-1);
   const auto log_dir_throttle = options.number<std::int64_t>("replica-alter-log-dirs-throttle").value_or(-1);

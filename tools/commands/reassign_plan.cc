@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/encoding/json.h"
+#include "controller/planner/planner.h"
 #include "tools/framework/print.h"
 
 namespace barnabas::tools {
@@ -50,36 +51,13 @@ auto repeated_in(const Items& items) {
   return repeated;
 }
 
-// Takes brokers of different racks in turn.
-std::vector<client::Node> alternate_racks(const std::vector<client::Node>& brokers) {
-  std::map<std::string, std::vector<client::Node>> racks;
-  for (const client::Node& broker : brokers) racks[broker.rack.value_or("")].push_back(broker);
-  std::vector<client::Node> out;
-  for (std::size_t i = 0; out.size() < brokers.size(); ++i)
-    for (const auto& [rack, members] : racks)
-      if (i < members.size()) out.push_back(members[i]);
-  return out;
-}
-
-// The replicas of one partition: brokers from `first` on, `step` after it, of racks without a replica as long
-// as there are any.
-Brokers choose_replicas(const std::vector<client::Node>& brokers, std::size_t count, std::size_t first,
-                        std::size_t step) {
-  Brokers chosen{brokers[first].id};
-  std::set<std::optional<std::string>> all_racks;
-  for (const client::Node& broker : brokers) all_racks.insert(broker.rack);
-  std::set<std::optional<std::string>> used{brokers[first].rack};
-  while (chosen.size() < count) {
-    for (std::size_t i = 0; i < brokers.size(); ++i) {
-      const client::Node& broker = brokers[(first + 1 + step + i) % brokers.size()];
-      const bool rack_is_free = !used.contains(broker.rack) || used.size() == all_racks.size();
-      if (std::ranges::find(chosen, broker.id) != chosen.end() || !rack_is_free) continue;
-      chosen.push_back(broker.id);
-      used.insert(broker.rack);
-      break;
-    }
-  }
-  return chosen;
+Failure too_few_brokers(std::size_t replicas, std::size_t brokers) {
+  return {
+      "org.apache.kafka.common.errors.InvalidReplicationFactorException",
+      brokers == 0
+          ? "No broker can take a replica: each is fenced or has only cordoned log directories."
+          : concat("The target replication factor of ", replicas, " cannot be reached because only ", brokers,
+                   " broker(s) are registered or some brokers have all their log ", "directories cordoned.")};
 }
 
 }  // namespace
@@ -158,29 +136,32 @@ std::string reassignment_json(const Assignment& assignment, const std::map<Repli
 }
 
 Assignment propose_assignment(const Assignment& current, const std::vector<client::Node>& brokers,
-                              Random& random) {
-  std::map<std::string, std::vector<std::pair<TopicPartition, std::size_t>>> topics;
-  for (const auto& [partition, replicas] : current)
-    topics[partition.topic].emplace_back(partition, replicas.size());
-  const std::vector<client::Node> order = alternate_racks(brokers);
-  Assignment proposed;
-  for (const auto& [topic, partitions] : topics) {
-    const std::size_t replicas = partitions.front().second;
-    if (order.empty() || replicas > order.size()) {
-      throw Failure(
-          "org.apache.kafka.common.errors.InvalidReplicationFactorException",
-          order.empty()
-              ? "No broker can take a replica: each is fenced or has only cordoned log directories."
-              : concat("The target replication factor of ", replicas, " cannot be reached because only ",
-                       order.size(), " broker(s) are registered or some brokers have all their log ",
-                       "directories cordoned."));
-    }
-    const std::size_t start = random.below(order.size());
-    for (std::size_t i = 0; i < partitions.size(); ++i) {
-      const std::size_t step = order.size() > 1 ? i / order.size() % (order.size() - 1) : 0;
-      proposed[partitions[i].first] = choose_replicas(order, replicas, (start + i) % order.size(), step);
-    }
+                              Random& random, const std::map<Replica, ReplicaLogDirs>& stored) {
+  namespace planner = controller::planner;
+  planner::Cluster cluster;
+  for (const client::Node& broker : brokers) {
+    cluster.brokers.push_back({broker.id, broker.rack.value_or("")});
+    std::swap(cluster.brokers.back(), cluster.brokers[random.below(cluster.brokers.size())]);
   }
+  std::vector<TopicPartition> names;
+  std::int32_t topic = 0;
+  std::size_t factor = 0;
+  for (const auto& [partition, replicas] : current) {
+    if (names.empty() || names.back().topic != partition.topic) {
+      ++topic;
+      factor = replicas.size();  // as in Kafka, the first partition decides
+    }
+    if (factor > brokers.size()) throw too_few_brokers(factor, brokers.size());
+    std::int64_t bytes = 0;
+    for (const std::int32_t broker : replicas)
+      if (const auto found = stored.find({broker, partition}); found != stored.end())
+        bytes = std::max(bytes, found->second.bytes);
+    cluster.partitions.push_back({topic, replicas, factor, bytes});
+    names.push_back(partition);
+  }
+  const planner::Plan plan = planner::plan(cluster, planner::Goal::kBalance);
+  Assignment proposed = current;
+  for (const planner::Move& move : plan.moves) proposed[names[move.partition]] = move.replicas;
   return proposed;
 }
 

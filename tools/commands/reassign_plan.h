@@ -34,10 +34,11 @@ std::vector<std::string> parse_topics_to_move(const std::string& text);
 std::string reassignment_json(const Assignment& assignment,
                               const std::map<Replica, std::string>& log_dirs = {});
 
-// Spreads the partitions of each topic evenly over the brokers, and the replicas of a partition over the
-// racks. Begins with a random broker. Throws Failure if there are fewer brokers than replicas.
+// Balances the partitions over the brokers with few moves. `stored` gives the sizes. Ties are broken at
+// random, because the load of other topics is unknown. Throws Failure if there are fewer brokers than
+// replicas.
 Assignment propose_assignment(const Assignment& current, const std::vector<client::Node>& brokers,
-                              Random& random);
+                              Random& random, const std::map<Replica, ReplicaLogDirs>& stored = {});
 
 // Where a partition is copied from and to.
 struct PartitionMove {

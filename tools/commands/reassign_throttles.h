@@ -12,7 +12,7 @@ namespace barnabas::tools {
 void set_throttles(AdminClient& admin, const PartitionMoves& moves, std::int64_t rate);
 // Limits the copying between the log directories of the brokers of these replicas.
 void set_log_dir_throttle(AdminClient& admin, const std::set<Replica>& replicas, std::int64_t rate);
-// Removes all limits of the cluster's brokers, and those of the topics in the assignment.
+// Removes all limits of the running brokers, and those of the topics in the assignment.
 void clear_throttles(AdminClient& admin, const Assignment& assignment);
 
 }  // namespace barnabas::tools

@@ -92,6 +92,19 @@ TEST_F(ProposedAssignment, UsesAllRacks) {
   }
 }
 
+TEST_F(ProposedAssignment, KeepsABalancedAssignment) {
+  const Assignment balanced = propose_assignment(topic(86, {1, 2, 3}), brokers(4, 0), *random_);
+  EXPECT_EQ(propose_assignment(balanced, brokers(4, 0), *random_), balanced);
+}
+
+TEST_F(ProposedAssignment, SeparatesLargePartitions) {
+  const Assignment current{{{"a", 0}, {1}}, {{"a", 1}, {1}}, {{"a", 2}, {2}}, {{"a", 3}, {2}}};
+  std::map<Replica, ReplicaLogDirs> stored;
+  for (const std::int32_t index : {0, 1}) stored[{1, {"a", index}}].bytes = 1 << 30;
+  const Assignment proposed = propose_assignment(current, brokers(2, 0), *random_, stored);
+  EXPECT_NE(proposed.at({"a", 0}), proposed.at({"a", 1}));
+}
+
 TEST_F(ProposedAssignment, NeedsABrokerForEachReplica) {
   EXPECT_EQ(propose_assignment(topic(1, {1}), brokers(1, 0), *random_), topic(1, {1}));
   EXPECT_THROW(propose_assignment(topic(1, {1, 2}), brokers(1, 0), *random_), Failure);

@@ -106,6 +106,36 @@ def test_throttle(tmp_path, stack, note):
          f"{in_sync / 1e6:.0f} MB/s with a limit of {slow / 1e6} MB/s")
 
 
+@pytest.mark.quick
+def test_our_tool_needs_no_dead_broker(tmp_path, stack):
+    def tool(arguments):
+        return run(cluster.binary, "reassign-partitions", "--bootstrap-server", cluster.servers(),
+                   *arguments.split(), seconds=20)
+
+    def generate(brokers):
+        output = tool(f"--generate --topics-to-move-json-file {topics} --broker-list {brokers}")
+        plan.write_text(output.splitlines()[-1])
+        return [each["replicas"] for each in json.loads(plan.read_text())["partitions"]]
+
+    def with_plan(arguments):
+        return tool(f"--reassignment-json-file {plan} {arguments}")
+
+    cluster = stack.enter_context(Cluster(tmp_path, LAYOUTS["barnabas"]))
+    cluster.start()
+    cluster.tool("topics --create --topic orders --replica-assignment 1:3,2:1,3:2")
+    wait("the topic", lambda: all("orders" in one.tool("topics --list") for one in cluster.brokers.values()))
+    topics, plan = tmp_path / "topics.json", tmp_path / "plan.json"
+    topics.write_text(json.dumps({"topics": [{"topic": "orders"}]}))
+    assert generate("1,2,3") == [[1, 3], [2, 1], [3, 2]]
+    cluster.brokers[3].kill()
+    assert "Successfully started" in with_plan("--execute --throttle 1000000")
+    assert "Clearing topic-level throttles" in with_plan("--cancel")
+    assert [sorted(replicas) for replicas in generate("1,2")] == [[1, 2]] * 3
+    with_plan("--execute --throttle 1000000")
+    wait("the moves", lambda: with_plan("--verify").count("is completed") == 3)
+    wait("no throttles", lambda: "throttled" not in cluster.tool("configs --describe --topic orders"))
+
+
 @pytest.fixture
 def ours(tmp_path):
     with with_two_directories(Broker(tmp_path)) as broker:
