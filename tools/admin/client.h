@@ -68,6 +68,8 @@ class AdminClient {
     return outcome;
   }
 
+  // Tells whether nodes() lists the broker.
+  bool is_live(std::int32_t broker);
   // As attempt(), for a request to one broker. Returns nothing if the broker is fenced, or once it is.
   template <class T>
   std::optional<Result<T, client::Error>> attempt_if_live(std::int32_t broker, client::AdminCall<T> wanted) {
@@ -116,7 +118,6 @@ class AdminClient {
   client::Admin admin() const;
   // Stops the client if a stop signal is overdue meanwhile.
   void wait_for(const std::future<void>& arrival);
-  bool is_live(std::int32_t broker);
   // Returns false if the broker is fenced first. Refreshes nodes() meanwhile.
   bool wait_while_live(std::int32_t broker, const std::future<void>& arrival);
 

@@ -160,7 +160,9 @@ void verify_reassignment(AdminClient& admin, const ReassignmentFile& file, bool 
   bool moves_replicas = false;
   std::vector<std::string> states;
   for (const auto& [replica, dirs] : find_log_dirs(admin, replicas_of(file.log_dirs))) {
-    states.push_back(move_state(replica, dirs, file.log_dirs.at(replica)));
+    states.push_back(admin.is_live(replica.broker)
+                         ? move_state(replica, dirs, file.log_dirs.at(replica))
+                         : concat("The log dir of replica ", replica, " is unknown: its broker is down."));
     moves_replicas |= dirs.future.has_value();
   }
   print_line(joined(states, "\n"));
@@ -217,6 +219,10 @@ void generate_reassignment(AdminClient& admin, const Options& options) {
         "Only some brokers have a rack. Set broker.rack on all, or ignore racks with --disable-rack-aware.");
   }
   const Assignment proposed = propose_assignment(current, brokers, *system_random(), stored);
+  for (const std::int32_t id : wanted) {
+    if (!admin.is_live(id))
+      print_error_line("Warning: Broker ", id, " is down or unknown, so the proposal leaves it no replicas.");
+  }
   print_line("Current partition replica assignment\n", described_json(current, stored), "\n");
   print_line("Proposed partition reassignment configuration\n", reassignment_json(proposed));
 }

@@ -1,6 +1,7 @@
 """Moves replicas between log directories and, with limits, between brokers, as Kafka's tool asks for it."""
 import json
 import re
+import subprocess
 import time
 from pathlib import Path
 
@@ -109,11 +110,14 @@ def test_throttle(tmp_path, stack, note):
 @pytest.mark.quick
 def test_our_tool_needs_no_dead_broker(tmp_path, stack):
     def tool(arguments):
-        return run(cluster.binary, "reassign-partitions", "--bootstrap-server", cluster.servers(),
-                   *arguments.split(), seconds=20)
+        done = subprocess.run([cluster.binary, "reassign-partitions", "--bootstrap-server", cluster.servers(),
+                               *arguments.split()], capture_output=True, text=True, timeout=20, check=False)
+        assert not done.returncode, done.stdout + done.stderr
+        return done.stderr + done.stdout
 
-    def generate(brokers):
-        output = tool(f"--generate --topics-to-move-json-file {topics} --broker-list {brokers}")
+    def generate():
+        output = tool(f"--generate --topics-to-move-json-file {topics} --broker-list 1,2,3")
+        assert ("Broker 3 is down" in output) != cluster.brokers[3].runs()
         plan.write_text(output.splitlines()[-1])
         return [each["replicas"] for each in json.loads(plan.read_text())["partitions"]]
 
@@ -126,11 +130,14 @@ def test_our_tool_needs_no_dead_broker(tmp_path, stack):
     wait("the topic", lambda: all("orders" in one.tool("topics --list") for one in cluster.brokers.values()))
     topics, plan = tmp_path / "topics.json", tmp_path / "plan.json"
     topics.write_text(json.dumps({"topics": [{"topic": "orders"}]}))
-    assert generate("1,2,3") == [[1, 3], [2, 1], [3, 2]]
+    assert generate() == [[1, 3], [2, 1], [3, 2]]
     cluster.brokers[3].kill()
     assert "Successfully started" in with_plan("--execute --throttle 1000000")
     assert "Clearing topic-level throttles" in with_plan("--cancel")
-    assert [sorted(replicas) for replicas in generate("1,2")] == [[1, 2]] * 3
+    plan.write_text(json.dumps({"partitions": [
+        {"topic": "orders", "partition": 0, "replicas": [1, 3], "log_dirs": ["any", "/data"]}]}))
+    assert "its broker is down" in with_plan("--verify")
+    assert [sorted(replicas) for replicas in generate()] == [[1, 2]] * 3
     with_plan("--execute --throttle 1000000")
     wait("the moves", lambda: with_plan("--verify").count("is completed") == 3)
     wait("no throttles", lambda: "throttled" not in cluster.tool("configs --describe --topic orders"))
