@@ -231,6 +231,17 @@ MetadataResult<void> ActiveController::write_first_records() {
   return {};
 }
 
+// Changes nothing while a node does not support the level.
+void ActiveController::name_voters() {
+  UpdateFeaturesCommand command;
+  FeatureUpdate& update = command.updates.emplace_back();
+  update.name = "kraft.version";
+  update.level = 1;
+  update.type = FeatureUpgrade::kUpgrade;
+  decide([&](const MetadataImage& image) { return features_.update(image, command); });
+  quorum_.commit();
+}
+
 // Brokers that were unfenced before a restart of this process have a session's time to send a heartbeat.
 void ActiveController::begin_sessions() {
   for (const auto& [id, broker] : replica_.latest()->brokers())
@@ -455,6 +466,7 @@ std::optional<std::int64_t> ActiveController::housekeep() {
   }
   if (const auto due_ms = replica_.next_snapshot_ms()) until(*due_ms);
   if (!quorum_.leads()) return quorum_.waits_for_space() ? 1 : wait;
+  if (voters_.needs_named_voters()) name_voters();
   voters_.keep_own_vote();
   arbitration_.inform_arbiter();
   fence_silent_brokers();

@@ -118,6 +118,7 @@ class ActiveController final : QuorumDriver::Listener {
   IsCordoned cordons(const ConfigSchema& schema) const;
   // With other controllers, the broker of this node registers over the network, as all others do.
   bool is_remote(std::int32_t broker) const { return quorum_.has_link() || broker != config_.node_id; }
+  void name_voters();
   void begin_sessions();
   void fence_silent_brokers();
   void balance_leaders();

@@ -12,10 +12,6 @@ namespace {
 
 const Logger start_logger("controller.Controller");
 constexpr std::int16_t kMaxKraftVersion = 1;
-constexpr std::string_view kFixedVoter =
-    "This cluster was begun with controller.quorum.voters, so this node stays its only voter. To let the "
-    "other controllers vote, run: barnabas features --bootstrap-server HOST:PORT upgrade --feature "
-    "kraft.version=1";
 constexpr std::string_view kFixedVoters =
     "This cluster has fixed voters, so a node without controller.quorum.voters does not vote. Restore that "
     "setting on the voters, and remove it only after: barnabas features --bootstrap-server HOST:PORT upgrade "
@@ -109,7 +105,7 @@ MetadataResult<VoterSet> Recovery::choose_voters(bool is_joining) const {
                                ? *last_voters == std::vector{self.id}
                                : (registered.size() == 1 && registered.contains(self.id)) ||
                                      was_elected_by(VoterSet({only}), files_, config_.metadata_directory);
-    start_logger.warn(was_alone ? kFixedVoter : kFixedVoters);
+    if (!was_alone) start_logger.warn(kFixedVoters);
     return was_alone ? VoterSet({only}) : voters;
   }
   if (voters.empty()) {

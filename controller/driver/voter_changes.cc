@@ -1,5 +1,6 @@
 #include "controller/driver/voter_changes.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/logging.h"
@@ -18,8 +19,9 @@ ApiError VoterChanges::check_new_voter(const ReplicaKey& voter) const {
   if (ApiError error = quorum_.check_voter_change(); !error.ok()) return error;
   if (!quorum_.has_link())
     return {ErrorCode::kInvalidRequest,
-            "This node is set up to be the only controller. To allow others, restart it with "
-            "barnabas.controllers.may.join=true."};
+            concat("Node ", node_id_,
+                   " is set up to be the only controller. To allow others, restart it with the "
+                   "list of all controllers, or with barnabas.controllers.may.join=true.")};
   if (quorum_.core().voters().find(voter.id) != nullptr)
     return {ErrorCode::kDuplicateVoter, concat("Node ", voter.id, " is a voter already; the voters are ",
                                                quorum_.core().voters().ids(), ".")};
@@ -91,6 +93,13 @@ void VoterChanges::keep_own_vote() {
 }
 
 // --- from configured voters to named ones ---
+
+bool VoterChanges::needs_named_voters() const {
+  if (replica_.named_voters().kraft_version() >= 1 || !quorum_.is_only_voter()) return false;
+  return std::ranges::any_of(replica_.latest()->controllers(), [this](const auto& one) {
+    return one.first != node_id_ && !quorum_.core().directory_of(one.first).is_zero();
+  });
+}
 
 ApiResult<VoterSet> VoterChanges::named_static_voters() const {
   VoterSet named;

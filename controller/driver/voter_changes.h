@@ -24,6 +24,9 @@ class VoterChanges {
   // Turns the quorum with configured voters into one with the same voters in the log.
   ApiError raise_kraft_version(std::int16_t version);
   void keep_own_vote();
+  // Whether this node is the only fixed voter, and another controller follows it. With kraft.version 0, that
+  // one either cannot join, or takes itself for a voter and may be elected without the latest records.
+  bool needs_named_voters() const;
 
  private:
   ApiResult<VoterSet> named_static_voters() const;

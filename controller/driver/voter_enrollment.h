@@ -19,6 +19,8 @@ class VoterEnrollment {
   void leader_changed() { ask_to_vote_ms_ = 0; }
 
  private:
+  void follow_fixed_voters();
+
   QuorumDriver& quorum_;
   const MetadataReplica& replica_;
   storage::FileSystem& files_;
@@ -27,6 +29,8 @@ class VoterEnrollment {
   bool is_joining_ = config_.joins_voters;  // adds itself to the voters once
   bool was_voter_ = false;                  // by its own log at the start; until it has caught up
   std::int64_t ask_to_vote_ms_ = 0;         // monotonic
+  std::optional<std::int64_t> warn_ms_;     // monotonic
+  bool is_new_fixed_voter_ = false;
 };
 
 }  // namespace barnabas::controller

@@ -8,7 +8,7 @@ from cluster.addresses import BOOTSTRAP, VOTERS, name_controllers, new_node, sta
 from harness import calls
 from harness.nodes import CLUSTER_ID, start_all
 from harness.secured import Security
-from harness.waiting import eventually, wait
+from harness.waiting import throughout, wait
 
 
 @pytest.fixture
@@ -39,7 +39,9 @@ def check_grown(nodes):
 
 @pytest.mark.parametrize(("before", "after"), [
     pytest.param(None, VOTERS, marks=pytest.mark.quick), (VOTERS, VOTERS), (None, BOOTSTRAP),
-], ids=["default-to-fixed", "fixed-to-fixed", "default-to-changing"])
+    pytest.param(VOTERS, BOOTSTRAP, marks=pytest.mark.quick), (BOOTSTRAP, BOOTSTRAP),
+], ids=["default-to-fixed", "fixed-to-fixed", "default-to-changing", "fixed-to-changing",
+        "changing-to-changing"])
 def test_one_node_grows_into_three(nodes, before, after):
     run_alone(nodes[0], before)
     name_controllers(nodes, after)
@@ -66,34 +68,44 @@ def test_controllers_that_log_in_with_scram_restart_together(nodes, tmp_path):
     check_grown(nodes)
 
 
-def test_a_fixed_voter_with_bootstrap_servers_names_the_missing_step(nodes):
-    run_alone(nodes[0], VOTERS)
-    name_controllers(nodes, BOOTSTRAP)
-    start_all(nodes)
-    expect.brokers(nodes)
-    assert "upgrade --feature kraft.version=1" in nodes[0].log()
-    nodes[0].tool("features upgrade --feature kraft.version=1")
+@pytest.mark.parametrize("before", [None, VOTERS], ids=["default", "fixed"])
+@pytest.mark.parametrize("after", [VOTERS, BOOTSTRAP], ids=["to-fixed", "to-changing"])
+def test_new_nodes_wait_for_the_restart_of_the_old_one(nodes, before, after):
+    run_alone(nodes[0], before)
+    nodes[0].start()
+    name_controllers(nodes, after)
+    start_all(nodes[1:])
+    wait("the advice", lambda: all("is set up to be the only controller" in one.log() for one in nodes[1:]),
+         15)
+    nodes[0].stop()
+    throughout("no new node leads", lambda: all("Active controller" not in one.log() for one in nodes[1:]), 4)
+    nodes[0].start()
     check_grown(nodes)
 
 
-def test_the_only_fixed_voter_restarts_before_the_missing_step(nodes):
-    """A snapshot has replaced the record of its election, and has the registrations of the others."""
+def test_a_controller_beside_fixed_voters_names_the_missing_step(nodes):
+    name_controllers(nodes[:2], VOTERS)
+    name_controllers(nodes[2:], BOOTSTRAP, nodes)
+    start_all(nodes)
+    wait("the advice", lambda: "upgrade --feature kraft.version=1" in nodes[2].log())
+    nodes[0].tool("features upgrade --feature kraft.version=1")
+    expect.cluster(nodes)
+
+
+def test_the_only_fixed_voter_restarts_before_the_others_come(nodes):
+    """A snapshot has replaced the record of its election."""
     def snapshots():
         return set(nodes[0].data.glob("__cluster_metadata-0/*.checkpoint"))
     run_alone(nodes[0], VOTERS)
     name_controllers(nodes, BOOTSTRAP)
     nodes[0].change({"metadata.log.max.record.bytes.between.snapshots": 500})
-    start_all(nodes)
-    expect.brokers(nodes)
-    eventually("three controllers", lambda: len(calls.ask(
-        f"127.0.0.1:{nodes[0].controller_port}", "DescribeCluster", {"EndpointType": 2})["Brokers"]) == 3)
+    nodes[0].start()
+    expect.brokers(nodes[:1])
     before = snapshots()
     assert calls.create(nodes[0].address, "wide", *[[1]] * 10) == 0
     wait("a snapshot", lambda: snapshots() - before)
     nodes[0].stop()
-    nodes[0].start()
-    expect.brokers(nodes)
-    nodes[0].tool("features upgrade --feature kraft.version=1")
+    start_all(nodes)
     check_grown(nodes)
 
 
