@@ -535,6 +535,11 @@ void Broker::add_coordinator_apis() {
       },
       [this] { return configs_.layers()->flag("barnabas.replication.factor.cap"); });
   add_streams_group_apis(apis_, keep<StreamsGroupService>(groups, metadata_, streams_topics));
+  if (remote_)
+    for (PartitionLog* log :
+         {&coordinators_.group_log, &coordinators_.transaction_log, &coordinators_.share_log})
+      log->use({environment_.clock, environment_.scheduler,
+                [this] { return remote_->follower()->has_lease(); }, [this] { follower_hurry_.begin(); }});
   groups.use_persister(coordinators_.persister);
   add_share_group_apis(apis_, keep<ShareGroupService>(groups, metadata_, partitions_, coordinators_.persister,
                                                       own_client_.get()));

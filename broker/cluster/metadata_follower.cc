@@ -22,6 +22,9 @@ constexpr std::int32_t kMaxBytes = 8 << 20;
 constexpr std::chrono::milliseconds kWait(500);
 constexpr std::chrono::milliseconds kFetchTimeout(2'000);  // controller.quorum.request.timeout.ms
 constexpr std::chrono::milliseconds kFetchRetryDelay(20);
+// Counts from the sending of a fetch, so it must outlast two waits. A controller answers for up to 2 s after
+// it is replaced, so the lease ends before any session of 4 s or more.
+constexpr std::int64_t kMetadataLeaseMs = 2'000;
 constexpr std::chrono::seconds kDelayAfterDamage(1);
 // A leader that was replaced also lacks committed records, but resigns within three seconds.
 constexpr std::chrono::milliseconds kDelayAfterDoubt(100);
@@ -125,11 +128,13 @@ void MetadataFollower::fetch() {
   }
   if (mark.is_set()) mark.ask_in(wanted);
   const client::Address to = leader.address ? *leader.address : location_.next_node();
+  asked_ms_ = node_.clock.monotonic_ms();
   servers_.send<protocol::FetchResponse>(
       to, metadata_fetch_request(node_.cluster_id, wanted), {.timeout = kFetchTimeout},
       [this, to, mark](const Result<protocol::FetchResponse, client::Error>& response) {
         if (response) return answered(to, mark, fetched_metadata(*response));
         if (response.error().kind == client::Error::Kind::kStopped) return;
+        lease_until_ms_ = INT64_MIN;  // a broker without a connection may be fenced at once
         location_.lost(to);
         fetch_after(kFetchRetryDelay);
       });
@@ -217,6 +222,8 @@ void MetadataFollower::take(const controller::FetchedMetadata& answer) {
       start_offset_ = answer.high_watermark;
   }
   publish();
+  if (answer.high_watermark > 0 && published_ + 1 >= high_watermark_)
+    lease_until_ms_ = asked_ms_ + kMetadataLeaseMs;
 }
 
 void MetadataFollower::discard_copy() {

@@ -43,6 +43,8 @@ class MetadataFollower {
   std::int64_t published() const { return published_; }
   // Whether it waits because the controller's log has another history.
   bool refuses_leader() const { return refuses_leader_; }
+  // Whether the published metadata was complete so recently that no session can have ended since.
+  bool has_lease() const { return node_.clock.monotonic_ms() < lease_until_ms_; }
   // As an observer of the quorum.
   controller::QuorumStatus status();
   // Publishes nothing more after it has returned. Not from an I/O thread. Idempotent.
@@ -81,6 +83,8 @@ class MetadataFollower {
   bool stopped_ GUARDED_BY(copying_) = false;
 
   std::atomic<std::int64_t> published_{-1};
+  std::atomic<std::int64_t> asked_ms_{0};  // when the last fetch was sent
+  std::atomic<std::int64_t> lease_until_ms_{INT64_MIN};
   Mutex state_;
   Condition changed_;
   std::int64_t start_offset_ GUARDED_BY(state_) = -1;  // the high watermark of the first answer

@@ -97,6 +97,18 @@ std::optional<std::int64_t> InSyncReplicas::highest_follower_end(std::int64_t no
   return highest;
 }
 
+// A successor is among the silent replicas, and so are the followers that it needs for a commit.
+bool InSyncReplicas::is_followed_after(std::int64_t time_ms, std::int32_t min_in_sync) const {
+  std::size_t silent = 0;
+  bool may_lead = false;
+  for (const Follower& follower : followers_) {
+    if (follower.last_request_ms() > time_ms) continue;
+    ++silent;
+    may_lead |= counts(follower.broker) || is_short_of(min_in_sync);
+  }
+  return !may_lead || silent < required(min_in_sync, followers_.size() + 1);
+}
+
 bool InSyncReplicas::has_enough_complete(std::int32_t min_in_sync) const {
   return isr_.size() + (eligible_ ? eligible_->size() : 0) >= required(min_in_sync, followers_.size() + 1);
 }

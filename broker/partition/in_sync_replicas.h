@@ -56,6 +56,8 @@ class InSyncReplicas {
   bool has_follower(std::int32_t broker) const;
   // Whether an in-sync follower has not fetched in this leader epoch yet. Nothing is committed until it has.
   bool awaits_follower() const;
+  // Whether the fetches after `time_ms` show that no other leader had committed a record by then.
+  bool is_followed_after(std::int64_t time_ms, std::int32_t min_in_sync) const;
   // Whether that many replicas are known to have all committed records. Otherwise committed() may be too low.
   bool has_enough_complete(std::int32_t min_in_sync) const;
   // The highest log end of all followers; nullopt until all have fetched in this leader epoch. Does not wait

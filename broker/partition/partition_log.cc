@@ -151,6 +151,13 @@ void PartitionLog::when_committed(std::int32_t partition, Committed committed) {
       });
 }
 
+void PartitionLog::confirm_leadership(std::int32_t partition, Committed confirmed) {
+  if (!check_) return confirmed(ErrorCode::kNone);
+  const auto found = partitions_.find(topic_, partition);
+  if (!found) return confirmed(found.error());
+  check_->run(*found, std::move(confirmed));
+}
+
 Result<void, ErrorCode> PartitionLog::read(std::int32_t partition,
                                            coordinators::CoordinatorLogReader& reader) {
   const auto found = partitions_.find(topic_, partition);

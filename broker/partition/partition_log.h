@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "broker/partition/leadership_check.h"
 #include "broker/partition/partition_manager.h"
 #include "common/clock.h"
 #include "coordinators/runtime/coordinator_log.h"
@@ -28,6 +29,9 @@ class PartitionLog final : public coordinators::CoordinatorLog {
         load_buffer_bytes_(load_buffer_bytes),
         codec_(codec) {}
 
+  // For a broker whose controller is another process. Call it before the first request.
+  void use(const LeadershipCheck& check) { check_.emplace(check); }
+
   Result<std::int64_t, protocol::ErrorCode> append(std::int32_t partition, std::int32_t leader_epoch,
                                                    const coordinators::LogBatch& batch,
                                                    std::int32_t timeout_ms, Committed committed) override;
@@ -36,6 +40,7 @@ class PartitionLog final : public coordinators::CoordinatorLog {
                                                             std::int32_t timeout_ms,
                                                             Committed committed) override;
   void when_committed(std::int32_t partition, Committed committed) override;
+  void confirm_leadership(std::int32_t partition, Committed confirmed) override;
   Result<void, protocol::ErrorCode> read(std::int32_t partition,
                                          coordinators::CoordinatorLogReader& reader) override;
   std::int64_t max_batch_bytes(std::int32_t partition) const override;
@@ -50,6 +55,7 @@ class PartitionLog final : public coordinators::CoordinatorLog {
   const std::int32_t base_sequence_;
   const std::int32_t load_buffer_bytes_;
   const records::Codec codec_;  // compression of appended batches
+  std::optional<LeadershipCheck> check_;
 };
 
 }  // namespace barnabas::broker

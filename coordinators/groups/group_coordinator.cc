@@ -217,7 +217,7 @@ void GroupCoordinator::fetch_offsets(FetchOffsetsCommand&& command, Answerer<Fet
   const HostPtr host = host_of(command.group_id);
   if (host == nullptr) return refuse(answerer, ErrorCode::kNotCoordinator);
   const auto one = coordinators::shared(std::move(answerer));
-  host->show(
+  host->show_current(
       [one, command = std::move(command)](GroupShard& shard, Instant, Effects& effects) {
         effects.answers.emplace_back(
             [one, reply = shard.offsets().fetch(command)]() mutable { (*one)(std::move(reply)); });
@@ -488,7 +488,7 @@ void GroupCoordinator::share_partitions(const std::string& group_id,
   const HostPtr host = host_of(group_id);
   if (host == nullptr) return answerer({.error = ErrorCode::kNotCoordinator});
   const auto one = shared(std::move(answerer));
-  host->show(
+  host->show_current(
       [one, group_id](GroupShard& shard, Instant, Effects& effects) {
         effects.answers.emplace_back([one, partitions = shard.shares().initialized(group_id)]() mutable {
           (*one)({.partitions = std::move(partitions)});

@@ -63,6 +63,11 @@ class CoordinatorLog {
   // Calls `committed` once, without a time limit: with kNone when all that the log has now is committed, or
   // with the error that prevents it. From any thread, and possibly before it returns.
   virtual void when_committed(std::int32_t partition, Committed committed) = 0;
+  // Calls `confirmed` once: with kNone if this broker still leads, or with an error if it may have been
+  // replaced. From any thread, and possibly before it returns.
+  virtual void confirm_leadership(std::int32_t /*partition*/, Committed confirmed) {
+    confirmed(protocol::ErrorCode::kNone);
+  }
   // Reads the committed records, skipping damaged parts. May block on the disk.
   // COORDINATOR_LOAD_IN_PROGRESS: the replica is being repaired; read again later.
   virtual Result<void, protocol::ErrorCode> read(std::int32_t partition, CoordinatorLogReader& reader) = 0;

@@ -17,6 +17,17 @@ void ShardHost<C>::show(Query query, Failed failed) {
 }
 
 template <Core C>
+void ShardHost<C>::show_current(Query query, Failed failed) {
+  environment_.log.confirm_leadership(partition_, [weak = this->weak_from_this(), asked = std::move(query),
+                                                   refuse = std::move(failed)](ErrorCode error) mutable {
+    const auto self = weak.lock();
+    if (self == nullptr) return refuse(ErrorCode::kNotCoordinator);
+    if (error != ErrorCode::kNone) return refuse(coordinator_error(error));
+    self->show(std::move(asked), std::move(refuse));
+  });
+}
+
+template <Core C>
 void ShardHost<C>::ask(Query query, Failed failed, bool may_lag) {
   Read read{std::move(query), std::move(failed), {}};
   Outbox outbox;

@@ -124,7 +124,7 @@ void ShareStateCoordinator::read_summary(SharePartitionKey key, std::int32_t,
   };
   const auto host = shards_.host(partition_for(key));
   if (host == nullptr) return refuse(ErrorCode::kNotCoordinator);
-  host->show(
+  host->show_current(
       [one, key](ShareStateShard& shard, Instant, ShareStateShard::Effects& effects) {
         effects.answers.emplace_back(
             [one, summary = shard.read_summary(key).answer]() mutable { (*one)(std::move(summary)); });

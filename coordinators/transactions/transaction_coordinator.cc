@@ -198,7 +198,7 @@ void TransactionCoordinator::describe(std::vector<std::string> transactional_ids
       refuse(id.empty() ? ErrorCode::kInvalidRequest : ErrorCode::kNotCoordinator);
       continue;
     }
-    host->show(
+    host->show_current(
         [gathering, i, id](TransactionShard& shard, Instant, TransactionShard::Effects& effects) {
           effects.answers.emplace_back([gathering, i, description = shard.describe(id)]() mutable {
             gathering->part([&](auto& all) { all[i] = std::move(description); });

@@ -71,6 +71,20 @@ TEST_F(InSyncReplicasTest, ANewLeaderAwaitsOnlyTheFollowersInSync) {
   EXPECT_FALSE(replicas.awaits_follower());
 }
 
+TEST_F(InSyncReplicasTest, OnlyLaterFetchesRuleOutASuccessor) {
+  fetch(2, 110);
+  fetch(3, 110);
+  const std::int64_t asked = now++;
+  EXPECT_FALSE(replicas.is_followed_after(asked, 2));
+  fetch(2, 110);
+  EXPECT_TRUE(replicas.is_followed_after(asked, 2));
+  EXPECT_FALSE(replicas.is_followed_after(asked, 1));  // broker 3 could commit alone
+  replicas.update(image_of({1, 2}, 8), now);
+  EXPECT_TRUE(replicas.is_followed_after(asked, 1));
+  replicas.update(image_of({1}, 9), now);
+  EXPECT_FALSE(replicas.is_followed_after(now, 2));  // an eligible replica could lead
+}
+
 TEST_F(InSyncReplicasTest, ANewLeaderThatIsAloneCommitsWhatTheEligibleReplicasHaveToo) {
   controller::PartitionImage image = image_of({1}, 8);
   image.elr = {2};

@@ -35,6 +35,8 @@ class Committer final : public Workload {
       committed.acknowledged = concat(offset);
     }
     note_detail(concat(group, " has offset ", offset));
+    acknowledged_[scheduler().now()] = group;
+    if (dice_.one_in(5)) ask_any_broker();
   }
 
   void finish() override {
@@ -45,7 +47,23 @@ class Committer final : public Workload {
   }
 
  private:
+  // A former coordinator must not show an older offset. It may until a replaced controller has resigned, and
+  // the lease from that controller has ended.
+  void ask_any_broker() {
+    const auto recent = acknowledged_.lower_bound(scheduler().now() - 6s);
+    if (recent == acknowledged_.begin()) return;
+    const std::string& group = std::prev(recent)->second;
+    if (group == recent->second) return;
+    const int node = client_.any_broker();
+    try {
+      history_.check(group, concat(committed_offset(client_, group, node)), node);
+    } catch (const Setback& setback) {
+      note_detail(setback.text);
+    }
+  }
+
   std::vector<std::string> groups_;
+  std::map<Time, std::string> acknowledged_;  // the group of each commit
 };
 
 // Joins a group beside others of its kind. Each assignment names its member and its generation.

@@ -29,6 +29,7 @@ Ledger::Fetched fetch(Client& client, int node, const Partition& partition, std:
 // These concern partition 0 of kPlain. A group without an offset has -1.
 void commit_offset(Client& client, const std::string& group, std::int64_t offset,
                    const std::string& member = {}, std::int32_t epoch = -1);
-std::int64_t committed_offset(Client& client, const std::string& group);
+// Without `node`, asks the coordinator.
+std::int64_t committed_offset(Client& client, const std::string& group, std::optional<int> node = {});
 
 }  // namespace barnabas::node::simulation
