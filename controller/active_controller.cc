@@ -139,7 +139,8 @@ void ActiveController::measure_quorum() {
                           core.high_watermark(),
                           replica_.end().offset,
                           follower_.fetched_records(),
-                          std::max(last_led_ms_, follower_.current_at_ms())};
+                          std::max(last_led_ms_, follower_.current_at_ms()),
+                          enrollment_.is_joining() && !core.is_voter()};
 }
 
 // --- the begin and the end of a leadership ---

@@ -20,6 +20,7 @@ struct QuorumStatus {
   std::int64_t log_end_offset = 0;
   std::int64_t fetched_records = 0;
   std::int64_t current_at_ms = 0;  // monotonic: when this node last had all committed records
+  bool is_joining = false;         // it wants to become a voter
 };
 
 // Written by the controller's thread, read by any thread. Times are recorded in microseconds and shown in

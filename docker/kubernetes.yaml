@@ -52,6 +52,14 @@ spec:
         - name: kafka
           image: barnabas
           imagePullPolicy: IfNotPresent
+          command:
+            - bash
+            - -c
+            - | # the first three pods are the voters, and further ones are only brokers
+              if [ "${POD##*-}" -ge 3 ]; then
+                export KAFKA_PROCESS_ROLES=broker KAFKA_LISTENERS="${KAFKA_LISTENERS%,CONTROLLER:*}"
+              fi
+              exec barnabas container
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
@@ -60,6 +68,7 @@ spec:
             - {name: KAFKA_NODE_ID_COMMAND, value: "echo ${POD##*-}"}
             - {name: KAFKA_PROCESS_ROLES, value: "broker,controller"}
             - {name: KAFKA_LISTENERS, value: "PLAINTEXT://:9092,CONTROLLER://:9093"}
+            - {name: KAFKA_CONTROLLER_LISTENER_NAMES, value: CONTROLLER}
             - {name: KAFKA_ADVERTISED_LISTENERS, value: "PLAINTEXT://$(POD).$(NODES):9092"}
             - name: KAFKA_CONTROLLER_QUORUM_VOTERS
               value: "0@kafka-0.$(NODES):9093,1@kafka-1.$(NODES):9093,2@kafka-2.$(NODES):9093"
@@ -69,7 +78,7 @@ spec:
             - {name: kafka, containerPort: 9092}
             - {name: controller, containerPort: 9093}
             - {name: http, containerPort: 9080}
-          readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 2}
+          readinessProbe: {httpGet: {path: /readyz/in-sync, port: http}, periodSeconds: 2}
           livenessProbe: {httpGet: {path: /livez, port: http}, periodSeconds: 10, timeoutSeconds: 5}
           resources:
             requests: {cpu: 100m, memory: 128Mi}

@@ -122,6 +122,13 @@ controller::Controller& Node::controller() {
   return controller_->controller();
 }
 
+bool Node::lacks_vote() const {
+  const controller::Controller& own = controller_->controller();
+  const controller::ControllerMeasurements& measured = own.measurements();
+  const MutexLock lock(measured.mutex);
+  return !measured.quorum.state.empty() && (!own.has_caught_up() || measured.quorum.is_joining);
+}
+
 const dispatch::Dispatcher& Node::dispatcher() const {
   return broker_->dispatcher();
 }

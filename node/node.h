@@ -77,6 +77,8 @@ class Node {
   std::shared_ptr<const controller::MetadataImage> newest_metadata() const;
   // On a node that is only a broker, it is never active.
   controller::Controller& controller();
+  // Whether its controller role still copies the metadata, or has yet to join the voters.
+  bool lacks_vote() const;
   // Null: every user may do everything.
   const security::Authorizer* authorizer() const { return shared_.authorization.authorizer(); }
 

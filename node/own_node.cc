@@ -3,6 +3,7 @@
 #include "broker/replication/replica_repairs.h"
 #include "common/strings/text.h"
 #include "coordinators/groups/group_coordinator.h"
+#include "node/catch_up.h"
 
 namespace barnabas::node {
 namespace {
@@ -43,6 +44,10 @@ class OwnNode final : public services::Node {
     const bool is_only_controller = image->controllers().contains(id) && image->broker(id) == nullptr;
     return image->broker_active(id) || is_only_controller ? "" : concat("Broker ", id, " is fenced.");
   }
+  std::string backlog() const override {
+    return catch_up_.obstacle(node_.parts().environment.clock.monotonic_ms(),
+                              [this] { return backlog_of(node_); });
+  }
   std::future<std::vector<OpenConnection>> connections() const override { return connections_.list(); }
   std::vector<ClientEvent> client_events() const override {
     std::vector<ClientEvent> all;
@@ -76,6 +81,7 @@ class OwnNode final : public services::Node {
 
  private:
   const node::Node& node_;
+  mutable CatchUp catch_up_;
   MetricsRegistry& metrics_;
   const dispatch::OpenConnections& connections_;
   // A scrape waits briefly for other brokers, and must not queue behind requests that wait for long.

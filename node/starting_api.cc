@@ -7,7 +7,7 @@ namespace barnabas::node {
 http::Response starting_refusal(std::string_view path) {
   constexpr std::string_view kReason = "The broker is starting.";
   http::Response response = http::error_response(503, kReason);
-  if (path == "/readyz") response.body = concat(R"({"ready":false,"reason":")", kReason, R"("})");
+  if (path.starts_with("/readyz")) response.body = concat(R"({"ready":false,"reason":")", kReason, R"("})");
   return response;
 }
 

@@ -17,6 +17,7 @@ class VoterEnrollment {
   void ask_to_vote(bool trusts_leader);
   // The next leader may have other settings, so a refusal no longer counts.
   void leader_changed() { ask_to_vote_ms_ = 0; }
+  bool is_joining() const { return is_joining_; }
 
  private:
   void follow_fixed_voters();

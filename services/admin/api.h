@@ -19,7 +19,7 @@ Bind bound_to(Service& service);
 // The rows below /v3 and /barnabas/v1: clusters, brokers, topics, groups, records.
 void add_resource_routes(Router& router, const Bind& bind);
 void add_readiness_route(Router& router, const Bind& bind);  // /readyz
-// /livez, /v1/status/ready, /metrics, and "/", which links to the parts of the API.
+// /livez, /readyz/in-sync, /v1/status/ready, /metrics, and "/", which links to the parts of the API.
 void add_own_routes(Router& router, Service& service);
 
 // For a port of its own: the metrics at the paths of Prometheus' JMX exporter, for everybody.

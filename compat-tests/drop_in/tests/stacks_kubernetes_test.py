@@ -27,7 +27,8 @@ CLIENT = f"""
 def pytest_generate_tests(metafunc):
     given = metafunc.config.getoption("manifest")
     paths = [given] if given else [ROOT / "docker/kubernetes.yaml", CHART]
-    metafunc.parametrize("path", paths, ids=lambda path: path.name)
+    if "path" in metafunc.fixturenames:
+        metafunc.parametrize("path", paths, ids=lambda path: path.name)
 
 
 def tool(pod, call, data=b""):
@@ -60,3 +61,12 @@ def test_pods_keep_records_through_a_rolling_restart(containers, tmp_path, path)
             other, "kafka-topics --describe --under-replicated-partitions").strip(), 30)
     read = tool(pods[0], "kafka-console-consumer --topic kept --from-beginning --max-messages 3")
     assert read == "0\n1\n2\n"
+
+
+def test_our_manifest_takes_a_fourth_pod(containers, tmp_path):
+    manifest = Manifest(ROOT / "docker/kubernetes.yaml")
+    pods = [Pod(containers, manifest, manifest.of_kind("StatefulSet")[0], one, tmp_path) for one in range(4)]
+    for pod in pods:
+        pod.start()
+    wait("all probes pass", lambda: all(pod.passes_probes() for pod in pods), 60)
+    assert "Created" in tool(pods[3], "kafka-topics --create --topic wide --replication-factor 4")

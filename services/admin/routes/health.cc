@@ -59,6 +59,13 @@ void get_readiness(Service& service, RequestPtr request, Responder responder) {
       });
 }
 
+// A route of its own, because a query of /readyz can need the token.
+void get_in_sync(Service& service, const RequestPtr&, Responder responder) {
+  std::string reason = service.node ? service.node->trouble() : "";
+  if (service.node && reason.empty()) reason = service.node->backlog();
+  responder.send(readiness_response({reason.empty(), reason}));
+}
+
 void get_status(Service& service, const RequestPtr&, Responder responder) {
   const bool is_ready = !service.node || service.node->trouble().empty();
   responder.send(json_response(is_ready ? 200 : 503, {{"status", is_ready ? "ready" : "booting"}}));
@@ -108,6 +115,14 @@ void add_own_routes(Router& router, Service& service) {
       "/livez",
       [](RequestPtr, Responder responder) { responder.send(json_response(200, {{"alive", true}})); },
       "getLiveness", "200 as long as the process responds.", "Liveness"));
+  router.add(
+      {.method = "GET",
+       .path = "/readyz/in-sync",
+       .operation_id = "getInSync",
+       .summary = "As /readyz, but 503 after a start until the node has caught up. For rolling restarts.",
+       .handler = bind(get_in_sync),
+       .audience = Audience::kEverybody,
+       .response_schema = "Readiness"});
   router.add({.method = "GET",
               .path = "/v1/status/ready",
               .operation_id = "getStatus",
