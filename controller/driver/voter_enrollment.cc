@@ -16,9 +16,8 @@ constexpr std::int64_t kAskToVoteAgainMs = 100;
 constexpr std::int64_t kAskAfterRefusalMs = 60'000;
 constexpr std::int64_t kAnswerMs = 3'000;  // more than the time-out of the request
 constexpr std::string_view kVotersAreFixed =
-    "This controller has no vote, because the cluster has fixed voters. To change that, raise "
-    "metadata.version to 3.9 or later, and run: barnabas features --bootstrap-server HOST:PORT upgrade "
-    "--feature kraft.version=1";
+    "This controller has no vote, because the cluster has fixed voters. To change that, run: "
+    "barnabas features --bootstrap-server HOST:PORT upgrade --feature kraft.version=1";
 
 }  // namespace
 
