@@ -14,7 +14,7 @@ COORDINATOR_NOT_AVAILABLE = 15
 @pytest.mark.quick
 def test_a_coordinator_without_followers_shows_committed_state(new_cluster):
     settings = {**REPLICATED, "offsets.topic.num.partitions": 1, "offsets.commit.timeout.ms": 3000}
-    cluster = new_cluster("fixed", settings=settings).start()
+    cluster = new_cluster("sole", (1, 2, 3, 4), settings=settings).start()
     cluster.create("orders", [1, 2, 3])
     eventually("a commit",
                lambda: calls.commit(calls.coordinator(cluster.address(), "red"), "red", "orders", 10) == 0)
@@ -28,7 +28,7 @@ def test_a_coordinator_without_followers_shows_committed_state(new_cluster):
         assert {one["GroupId"] for one in calls.ask(address, "ListGroups", {})["Groups"]} == {"red", "blue"}
         assert time.monotonic() - asked < 1
 
-    followers = [node for node in cluster.nodes if node.address != address]
+    followers = [node for node in cluster.brokers if node.address != address]
     for node in followers:
         node.pause()
     time.sleep(0.1)
