@@ -10,7 +10,8 @@ def voter_ports(node: Broker) -> list[int]:
     """The controller ports of the voters, as the leader knows them."""
     topics = [{"TopicName": "__cluster_metadata", "Partitions": [{"PartitionIndex": 0}]}]
     answer = calls.ask(node.address, "DescribeQuorum", {"Topics": topics}, seconds=3)
-    return [one["Listeners"][0]["Port"] for one in sorted(answer["Nodes"], key=lambda one: one["NodeId"])]
+    return [listener["Port"] for one in sorted(answer["Nodes"], key=lambda one: one["NodeId"])
+            for listener in one["Listeners"][:1]]
 
 
 def brokers(nodes: Sequence[Broker]) -> None:
