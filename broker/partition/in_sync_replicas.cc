@@ -18,6 +18,8 @@ using protocol::ErrorCode;
 constexpr std::int64_t kRetryMs = 500;
 // The high watermark waits this long for a follower that has fallen behind again before it was in sync.
 constexpr std::int64_t kJoinMs = 1'000;
+// And this long for one that has kept pace, but has stopped fetching: it hangs, or is set aside.
+constexpr std::int64_t kSilentJoinerMs = 2'000;
 constexpr std::int64_t kRepeatsOfStuck = 3;
 
 // A partition with fewer replicas than min.insync.replicas requires all of them.
@@ -210,6 +212,7 @@ std::int64_t InSyncReplicas::committed(std::int64_t own_end, std::int64_t log_en
     if (follower.end >= lowest) continue;
     // Waits for a follower that is about to join, which would otherwise never reach the high watermark.
     const bool is_near = is_caught_up(follower, log_end, now_ms) &&
+                         now_ms - follower.last_request_ms() <= kSilentJoinerMs &&
                          (follower.keeps_pace || now_ms - follower.caught_up_ms <= kJoinMs);
     if (counts(follower.broker) ||
         (follower.end >= 0 && is_near && may_join(follower.broker, follower.broker_epoch)))

@@ -148,6 +148,14 @@ TEST_F(InSyncReplicasTest, AFollowerOutsideTheSetHoldsBackCommitsOnlyBriefly) {
   EXPECT_EQ(committed(), 500);
 }
 
+TEST_F(InSyncReplicasTest, AFollowerOutsideTheSetThatStopsFetchingIsNotAwaited) {
+  replicas.update(image_of({1, 2}, 8), now);
+  fetch(3, 110);
+  fetch(2, log_end = 500);
+  now += 2'001;
+  EXPECT_EQ(committed(), 500);
+}
+
 TEST_F(InSyncReplicasTest, AFollowerThatReturnsFarBehindHoldsBackNothing) {
   replicas.update(image_of({1, 2}, 8), now);
   fetch(3, 110);
