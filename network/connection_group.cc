@@ -1,5 +1,7 @@
 #include "network/connection_group.h"
 
+#include <sys/socket.h>
+
 #include <algorithm>
 #include <future>
 #include <vector>
@@ -29,8 +31,10 @@ ConnectionGroup::ConnectionGroup(const ListenerOptions& options, NetworkResource
       arena_(loop_->slabs()) {}
 
 void ConnectionGroup::adopt(int socket, ConnectionInfo info, Admission admission) {
+  add_socket(socket);
   loop_->post([self = shared_from_this(), holder = UniqueSocket(socket), info = std::move(info),
                admission = std::move(admission)]() mutable {
+    self->remove_socket(holder.get());
     if (self->ended_) return;
     const auto connection =
         self->make_member_(self, std::move(holder), std::move(info), std::move(admission));
@@ -41,6 +45,21 @@ void ConnectionGroup::adopt(int socket, ConnectionInfo info, Admission admission
     connection->open();
     if (self->draining_) connection->drain();
   });
+}
+
+void ConnectionGroup::add_socket(int socket) {
+  const MutexLock lock(sockets_mutex_);
+  sockets_.insert(socket);
+}
+
+void ConnectionGroup::remove_socket(int socket) {
+  const MutexLock lock(sockets_mutex_);
+  sockets_.erase(socket);
+}
+
+void ConnectionGroup::sever() {
+  const MutexLock lock(sockets_mutex_);
+  for (const int socket : sockets_) ::shutdown(socket, SHUT_RDWR);
 }
 
 void ConnectionGroup::closed(const std::shared_ptr<GroupMember>& connection) {

@@ -38,6 +38,11 @@ class ConnectionGroup : public std::enable_shared_from_this<ConnectionGroup> {
   void drain();
   // Closes all connections; returns after their on_close calls. Not from the loop's thread while it runs.
   void close_all();
+  // See Listener::sever. It reaches the sockets that were added, and those that wait for the loop.
+  // Remove a socket before closing it. Any thread.
+  void sever();
+  void add_socket(int socket);
+  void remove_socket(int socket);
 
   const ListenerOptions& options() const { return options_; }
   EventLoop& loop() const { return *loop_; }
@@ -64,6 +69,8 @@ class ConnectionGroup : public std::enable_shared_from_this<ConnectionGroup> {
   const std::shared_ptr<EventLoop> loop_;
   ReceiveArena arena_;
   std::unordered_set<std::shared_ptr<GroupMember>> connections_;
+  Mutex sockets_mutex_;
+  std::unordered_set<int> sockets_ GUARDED_BY(sockets_mutex_);
   bool draining_ = false;
   bool sweeping_ = false;
   std::int64_t contended_since_ns_ = INT64_MAX;

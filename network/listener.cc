@@ -196,6 +196,9 @@ Result<std::unique_ptr<Listener>, std::string> Listener::open(ListenerOptions op
     const std::size_t loop = listener->acceptors_.size() % listener->resources_.threads->in_use();
     listener->acceptors_.push_back(
         std::make_shared<Acceptor>(*listener, listener->resources_.threads->shared_loop(loop), *socket));
+    Listener& opened = *listener;
+    const MutexLock lock(opened.groups_mutex_);
+    opened.listening_.push_back(*socket);
     if (listener->options_.host.empty()) break;  // "::" accepts IPv4 too
   }
   if (listener->acceptors_.empty()) return unexpected(concat("Cannot listen on ", where, ": ", last_error));
@@ -206,7 +209,21 @@ void Listener::start() {
   for (const auto& acceptor : acceptors_) acceptor->start();
 }
 
+void Listener::sever() {
+  for (const auto& group : groups()) group->sever();
+  const MutexLock lock(groups_mutex_);
+  for (const int socket : listening_)
+    for (int turn = 0; turn < kMinBacklog; ++turn) {
+      SocketAddress peer;
+      if (UniqueSocket(::accept4(socket, peer.get(), &peer.size, SOCK_CLOEXEC)).get() < 0) break;
+    }
+}
+
 void Listener::stop_accepting() {
+  {
+    const MutexLock lock(groups_mutex_);
+    listening_.clear();
+  }
   for (const auto& acceptor : acceptors_) acceptor->stop();
   acceptors_.clear();
 }

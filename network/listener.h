@@ -94,6 +94,9 @@ class Listener {
   // closes the remaining connections. Blocks until on_close was called for each connection. Not from an I/O
   // thread.
   void stop(std::chrono::milliseconds grace);
+  // Ends the connections that deliver frames, and those in the backlog, even if the I/O threads are stuck.
+  // The listener stays open. Not after the threads have stopped.
+  void sever();
 
   const std::string& name() const { return options_.name; }
   const ListenerOptions& options() const { return options_; }
@@ -118,6 +121,7 @@ class Listener {
   mutable Mutex groups_mutex_;
   // By thread; null until its first connection.
   std::vector<std::shared_ptr<ConnectionGroup>> groups_ GUARDED_BY(groups_mutex_);
+  std::vector<int> listening_ GUARDED_BY(groups_mutex_);  // the acceptors' sockets
   std::atomic<std::size_t> next_group_{0};
   std::atomic<std::int64_t> refused_{0};
   std::atomic<std::int64_t> blocked_ms_{0};

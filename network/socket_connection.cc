@@ -88,6 +88,7 @@ SocketConnection::SocketConnection(std::shared_ptr<ConnectionGroup> group, int s
 }
 
 void SocketConnection::open() {
+  group_->add_socket(watch_->fd());
   phase_ = Phase::kServing;
   opened_at_ns_ = active_at_ns_ = group_->now_ns();
   in_pump_ = true;  // prevents a pump within on_open, which may close the connection
@@ -510,6 +511,7 @@ void SocketConnection::end(End how, std::string_view reason) {
       break;
   }
   transport_.reset();  // before its socket is closed: TLS says goodbye
+  group_->remove_socket(watch_->fd());
   watch_.reset();
   pending_.clear();
   // An unanswered request may keep this object alive for long; free the buffered input now.

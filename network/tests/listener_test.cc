@@ -53,6 +53,28 @@ TEST(Listener, NewConnectionsGoToTheThreadsInUse) {
   EXPECT_EQ(server.listener->counters().connections, 7);
 }
 
+TEST(Listener, SeversConnectionsWhileItsThreadIsStuck) {
+  std::promise<void> stuck, freed;
+  TestHandler handler;
+  TestServer server(handler, {}, {}, 1);
+  auto served = server.connect();
+  served.send_frame("x");
+  EXPECT_EQ(served.read_frame(), "x");
+  server.threads.post(0, [&stuck, end = freed.get_future()] {
+    stuck.set_value();
+    end.wait();
+  });
+  stuck.get_future().wait();
+  auto waiting = server.connect();
+  server.listener->sever();
+  EXPECT_TRUE(served.closed_within(milliseconds(5000)));
+  EXPECT_TRUE(waiting.closed_within(milliseconds(5000)));
+  freed.set_value();
+  auto later = server.connect();
+  later.send_frame("x");
+  EXPECT_EQ(later.read_frame(), "x");
+}
+
 TEST(Listener, HostNameBindsItsAddresses) {
   TestHandler handler;
   TestServer server(handler, {.host = "localhost"});
