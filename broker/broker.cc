@@ -366,6 +366,14 @@ void Broker::publish(const std::shared_ptr<const controller::MetadataImage>& ima
   if (!changes.brokers.empty()) membership_->brokers_changed();
 }
 
+controller::HealthVerdict Broker::exchange_vitals(controller::Vitals vitals) {
+  if (!membership_) return {};
+  vitals.silent_leaders = replication_->check_leaders();
+  controller::HealthVerdict verdict = membership_->exchange_vitals(std::move(vitals));
+  replication_->set_aside(!verdict.set_aside_for.empty());
+  return verdict;
+}
+
 void Broker::make_replication() {
   const auto layers = configs_.layers();
   replication_ = std::make_unique<Replication>(

@@ -73,6 +73,9 @@ class Broker {
   // After connect().
   const ReplicaRepairs& repairs() const { return *repairs_; }
   const groups::GroupCoordinator& groups() const { return coordinators_.groups; }
+  // Call once a second after start(). Adds the silent leaders to the vitals, sends them, and follows the
+  // last verdict. Waits for no disk and no I/O thread.
+  controller::HealthVerdict exchange_vitals(controller::Vitals vitals);
 
   // These two do at once what is otherwise done from time to time; for the test controls. The first expires
   // transactions and offsets. Call it again until it returns true.

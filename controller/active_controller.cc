@@ -94,7 +94,7 @@ ActiveController::ActiveController(storage::LogEnvironment& environment, const C
       configs_(schema),
       features_(config_.settings),
       brokers_(config_.settings, random, &log_elections_),
-      in_sync_(config_.settings),
+      in_sync_(config_.settings, &sick_),
       reassignments_(config_.settings, cordons(schema)),
       acls_(random),
       scram_(),
@@ -152,6 +152,7 @@ MetadataResult<void> ActiveController::on_elected() {
 }
 
 void ActiveController::on_stepped_down() {
+  sick_ = SickBrokers(config_.settings.sick_backoff_ms);
   sessions_ = BrokerSessions(config_.settings.session_timeout_ms);
   cordoned_.clear();
 }
@@ -345,6 +346,7 @@ ActiveController::Decided<std::int64_t> ActiveController::register_broker(const 
     return brokers_.register_broker(image, broker, next_offset());
   });
   if (remote && decided.first && decided.second.ok()) {
+    sick_.forget(broker.id);
     sessions_.forget(broker.id);
     sessions_.touch(broker.id, -1, now_ms);
   }
@@ -405,6 +407,11 @@ ActiveController::Decided<HeartbeatReply> ActiveController::heartbeat(const Brok
     error = change(&BrokerManager::unfence);
   }
   if (error.ok()) error = report_replicas(beat.broker, beat.replicas);
+  if (error.ok()) {
+    auto [verdict, failure] = report_vitals(beat.broker, beat.vitals);
+    reply.health = verdict.value_or(HealthVerdict());
+    error = std::move(failure);
+  }
   const BrokerRegistration* after = replica_.latest()->broker(beat.broker);
   reply.is_fenced = after == nullptr || after->fenced;
   return {reply, error};
@@ -418,6 +425,35 @@ ApiError ActiveController::report_replicas(std::int32_t broker, const ReplicaRep
                       " partitions go on without it");
   if (ApiError error = append(std::move(relieved)); !error.ok()) return error;
   return append(log_elections_.report(*replica_.latest(), broker, report.leaderless, clock_.monotonic_ms()));
+}
+
+ActiveController::Decided<HealthVerdict> ActiveController::report_vitals(std::int32_t broker,
+                                                                         const Vitals& vitals) {
+  if (!config_.settings.sets_sick_aside) return {HealthVerdict(), {}};
+  const auto image = replica_.latest();
+  std::vector<std::int32_t> active;
+  for (const auto& [id, registration] : image->brokers())
+    if (registration->active()) active.push_back(id);
+  const bool was_aside = sick_.aside() == broker;
+  const HealthVerdict verdict = sick_.report(broker, vitals, active, clock_.monotonic_ms());
+  if (broker == config_.node_id) knows_own_sickness_ = !vitals.set_aside_for.empty();
+  if (sick_.aside() != broker) {
+    if (was_aside) nodes_logger.info("Broker ", broker, " has recovered, and is no longer set aside");
+    return {verdict, {}};
+  }
+  if (!was_aside) nodes_logger.warn("Broker ", broker, " is set aside, because ", verdict.set_aside_for);
+  return {verdict, append(brokers_.set_aside(*image, broker))};
+}
+
+// If no other voter can win, this node is elected again. So it pauses between its attempts.
+void ActiveController::resign_if_sick() {
+  constexpr std::int64_t kPauseMs = 60'000;
+  if (sick_.aside() != config_.node_id || !knows_own_sickness_ || quorum_.core().voters().size() < 3 ||
+      clock_.monotonic_ms() < next_resignation_ms_)
+    return;
+  next_resignation_ms_ = clock_.monotonic_ms() + kPauseMs;
+  controller_logger.warn("The active controller resigns, because its node is set aside");
+  quorum_.react(quorum_.core().resign());
 }
 
 std::pair<ApiError, ApiError> ActiveController::fence_broker(std::int32_t broker, std::int64_t epoch) {
@@ -455,6 +491,7 @@ std::optional<std::int64_t> ActiveController::housekeep() {
   };
   if (quorum_.has_link() && !(quorum_.core().is_leader() && quorum_.is_only_voter())) {
     quorum_.react(quorum_.core().tick(clock_.monotonic_ms()));
+    resign_if_sick();
     follower_.fetch_from_leader();
     enrollment_.ask_to_vote(follower_.trusts_leader());
     if (quorum_.core().next_tick_ms() != INT64_MAX) until(quorum_.core().next_tick_ms());

@@ -70,6 +70,7 @@ class ActiveController final : QuorumDriver::Listener {
   Decided<std::int64_t> register_broker(const BrokerDescription& broker);
   std::pair<ApiError, ApiError> fence_broker(std::int32_t broker, std::int64_t epoch);
   Decided<HeartbeatReply> heartbeat(const BrokerHeartbeat& beat);
+  Decided<HealthVerdict> report_vitals(std::int32_t broker, const Vitals& vitals);
   ApiError report_replicas(std::int32_t broker, const ReplicaReport& report);
   ApiError register_controller(const ControllerRegistration& registration);
   FetchedMetadata fetch(const MetadataFetch& fetch);
@@ -100,6 +101,7 @@ class ActiveController final : QuorumDriver::Listener {
   const FeatureManager& features() const { return features_; }
   const BrokerManager& brokers() const { return brokers_; }
   const InSyncManager& in_sync() const { return in_sync_; }
+  const SickBrokers& sick_brokers() const { return sick_; }
   std::int32_t node_id() const { return config_.node_id; }
   const ReassignmentManager& reassignments() const { return reassignments_; }
   const AclManager& acls() const { return acls_; }
@@ -120,6 +122,7 @@ class ActiveController final : QuorumDriver::Listener {
   bool is_remote(std::int32_t broker) const { return quorum_.has_link() || broker != config_.node_id; }
   void name_voters();
   void begin_sessions();
+  void resign_if_sick();
   void fence_silent_brokers();
   void balance_leaders();
   void elect_unclean_leaders();
@@ -134,6 +137,7 @@ class ActiveController final : QuorumDriver::Listener {
   const ConfigManager configs_;
   const FeatureManager features_;
   LogElections log_elections_{config_.settings};
+  SickBrokers sick_{config_.settings.sick_backoff_ms};
   const BrokerManager brokers_;
   const InSyncManager in_sync_;
   const ReassignmentManager reassignments_;
@@ -148,6 +152,8 @@ class ActiveController final : QuorumDriver::Listener {
   bool has_new_settings_ = false;         // that may allow unclean elections
   std::int64_t elected_ms_ = 0;           // monotonic
   std::int64_t last_led_ms_ = 0;          // monotonic
+  std::int64_t next_resignation_ms_ = 0;  // monotonic
+  bool knows_own_sickness_ = false;       // this node's broker can tell the next controller
   std::int64_t last_balance_ms_ = 0;      // monotonic
   std::int64_t last_token_check_ms_ = 0;  // monotonic
 

@@ -337,6 +337,12 @@ void Controller::heartbeat(BrokerHeartbeat beat, Done<ApiResult<HeartbeatReply>>
                std::move(done));
 }
 
+void Controller::report_vitals(std::int32_t broker, Vitals vitals, Done<ApiResult<HealthVerdict>> done) {
+  worker_->act([broker, vitals = std::move(vitals)](
+                   ActiveController& active) { return active.report_vitals(broker, vitals); },
+               std::move(done));
+}
+
 void Controller::report_replicas(std::int32_t broker, ReplicaReport report) {
   worker_->act<ApiError>(
       [broker, report = std::move(report)](ActiveController& active) {

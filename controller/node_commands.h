@@ -11,6 +11,7 @@
 #include "controller/api_error.h"
 #include "controller/image/topic_image.h"
 #include "controller/quorum/voter_set.h"
+#include "controller/vitals.h"
 
 namespace barnabas::controller {
 
@@ -45,6 +46,7 @@ struct BrokerHeartbeat {
   std::int64_t metadata_offset = -1;  // of the last record that the broker has applied
   bool wants_fence = false;
   bool wants_shutdown = false;
+  Vitals vitals;
   std::vector<Uuid> offline_directories;
   std::vector<Uuid> cordoned_directories;
   ReplicaReport replicas;
@@ -54,6 +56,7 @@ struct HeartbeatReply {
   bool is_caught_up = false;  // has applied its own registration
   bool is_fenced = true;
   bool may_shut_down = false;
+  HealthVerdict health;
 };
 
 // --- in-sync replicas ---

@@ -153,6 +153,10 @@ void Node::expire_records() {
   broker_->expire_records();
 }
 
+controller::HealthVerdict Node::exchange_vitals(controller::Vitals vitals) {
+  return broker_->exchange_vitals(std::move(vitals));
+}
+
 const broker::ReplicaRepairs& Node::repairs() const {
   return broker_->repairs();
 }
@@ -188,6 +192,7 @@ void Node::add_controller(client::Address address) {
 }
 
 std::string Node::trouble() const {
+  if (std::string sickness = hooks_.sickness ? hooks_.sickness() : ""; !sickness.empty()) return sickness;
   if (const std::string_view own = controller_->controller().trouble(); !own.empty()) return std::string(own);
   if (has_other_controllers() && broker_->remote()->refuses_leader())
     return "The metadata log of the active controller has another history.";

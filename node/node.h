@@ -13,6 +13,7 @@
 #include "client/metadata.h"
 #include "client/sender.h"
 #include "common/mutex.h"
+#include "controller/vitals.h"
 #include "dispatch/dispatcher.h"
 
 namespace barnabas::broker {
@@ -44,6 +45,8 @@ struct NodeHooks {
   // This node has founded a cluster, but is a voter of an older one. Any thread, and repeatedly.
   std::function<void(const std::string& reason)> found_other_cluster = {};
   controller::Arbiter* arbiter = nullptr;
+  // A further source of Node::trouble. Any thread.
+  std::function<std::string()> sickness = {};
 };
 
 // Composes a broker role and a controller role. Has no global state, so one process can run several nodes.
@@ -90,6 +93,7 @@ class Node {
   const groups::GroupCoordinator& groups() const;
   bool expire_coordinated();
   void expire_records();
+  controller::HealthVerdict exchange_vitals(controller::Vitals vitals);
 
   // What is known of a user's password for SCRAM.
   std::optional<controller::ScramCredential> scram_credential(const controller::ScramKey& key) const;

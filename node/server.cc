@@ -14,6 +14,7 @@
 #include "common/settings/config_providers.h"
 #include "common/strings/text.h"
 #include "dispatch/faults/injector.h"
+#include "node/health/health_watch.h"
 #include "node/listener_security.h"
 #include "node/network_settings.h"
 #include "node/object_stores/open_store.h"
@@ -55,6 +56,7 @@ std::optional<std::size_t> find_shared_listener(const broker::ListenerSettings& 
 
 Server::Server(broker::ConfigTexts fixed, Machine machine)
     : machine_(std::move(machine)),
+      files_(std::make_unique<TimedFileSystem>(*machine_.files)),
       random_(system_random()),
       options_(broker::all_options()),
       metrics_(clock_),
@@ -113,13 +115,15 @@ Result<void, std::string> Server::join() {
   identity.cluster_id = wanted_cluster_id(*layers);
   identity.host_name = machine_name();
   node_ = std::make_unique<Node>(
-      broker::NodeEnvironment{*machine_.files, clock_, *random_, *threads_, metrics_,
-                              std::move(security->brokers), std::move(security->controllers),
-                              open_files_.logs, open_files_.responses, halt,
+      broker::NodeEnvironment{*files_, clock_, *random_, *threads_, metrics_, std::move(security->brokers),
+                              std::move(security->controllers), open_files_.logs, open_files_.responses, halt,
                               emptied_ != nullptr ? emptied_->look_up() : nullptr, std::move(*store)},
       configs_, std::move(identity), endpoints_,
       NodeHooks{std::bind_front(&Server::serve_controllers, this),
-                std::bind_front(&Server::serve_probe, this), found_other_cluster_, arbiter_});
+                std::bind_front(&Server::serve_probe, this), found_other_cluster_, arbiter_,
+                [this] { return health_ ? health_->trouble() : std::string(); }});
+  if (layers->flag("barnabas.sick.nodes.enable"))
+    health_ = std::make_unique<HealthWatch>(*node_, *files_, [this] { sever_clients(); });
   connections_.report_to(std::bind_front(&Node::note, node_.get()));
   connections_.follow_in({node_->parts().client_steps, clock_,
                           std::bind_front(&dispatch::RequestLog::name_of, &node_->parts().request_log)});
@@ -146,7 +150,14 @@ Result<void, std::string> Server::open(const Prepare& prepare) {
   listener_metrics_ = std::make_unique<ListenerMetrics>(metrics_, *changing_, *threads_, clock_);
   http_->serve();  // the open ports already hold new connections
   changing_->start(node_->dispatcher(), [this] { accept(0, endpoints_.broker.size()); });
+  if (health_) health_->start();
   return {};
+}
+
+void Server::sever_clients() {
+  for (const auto& listener : changing_->all())
+    if (std::ranges::count(endpoints_.controller, listener->name(), &broker::ListenerEndpoint::name) == 0)
+      listener->sever();
 }
 
 // The listeners of controllers follow those of the broker.
@@ -283,6 +294,7 @@ void Server::stop() {
   if (std::exchange(stopped_, true)) return;
   if (http_) http_->stop_others();
   if (node_) node_->leave();
+  if (health_) health_->stop();
   if (http_) http_->stop_admin();
   listener_metrics_.reset();
   if (changing_) {

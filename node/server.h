@@ -30,6 +30,8 @@ class Faults;
 namespace barnabas::node {
 
 class EmptiedLogs;
+class HealthWatch;
+class TimedFileSystem;
 class ZooKeeperSecurity;
 
 // Created, started and stopped by one thread.
@@ -85,6 +87,7 @@ class Server {
 
  private:
   Result<void, std::string> open_listeners();
+  void sever_clients();
   void serve_controllers(const dispatch::Dispatcher& dispatcher);
   const dispatch::Dispatcher* divert(dispatch::ClientConnection& client, std::string_view client_id) const;
   void serve_probe(const dispatch::Dispatcher& dispatcher);
@@ -100,6 +103,7 @@ class Server {
 
   const Machine machine_;
   const Clock& clock_ = *machine_.clock;
+  const std::unique_ptr<TimedFileSystem> files_;  // of the log directories
   std::unique_ptr<Random> random_;
   OptionRegistry options_;
   MetricsRegistry metrics_;
@@ -115,6 +119,7 @@ class Server {
   std::unique_ptr<ChangingListeners> changing_;
   std::unique_ptr<ListenerMetrics> listener_metrics_;
   std::unique_ptr<Node> node_;
+  std::unique_ptr<HealthWatch> health_;  // null if it is turned off
   std::unique_ptr<HttpServices> http_;
   std::atomic<const dispatch::Dispatcher*> controller_dispatcher_ = nullptr;  // null until it is served
   std::atomic<bool> serves_brokers_ = false;

@@ -55,6 +55,18 @@ void LocalMembership::leave() {
         [&](auto done) { controller_.fence_broker(broker_id_, epoch_, std::move(done)); });
 }
 
+controller::HealthVerdict LocalMembership::exchange_vitals(controller::Vitals vitals) {
+  if (!awaits_verdict_.exchange(true))
+    controller_.report_vitals(broker_id_, std::move(vitals),
+                              [this](const controller::ApiResult<controller::HealthVerdict>& verdict) {
+                                const MutexLock answered(mutex_);
+                                verdict_ = verdict.value_or(controller::HealthVerdict());
+                                awaits_verdict_ = false;
+                              });
+  const MutexLock lock(mutex_);
+  return verdict_;
+}
+
 void LocalMembership::directories_changed(std::vector<Uuid> online) {
   if (epoch_ < 0) return;
   controller_.change_directories(

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "broker/cluster/membership.h"
+#include "common/mutex.h"
 #include "controller/controller.h"
 
 namespace barnabas::broker {
@@ -18,6 +19,7 @@ class LocalMembership final : public Membership {
   Result<void, std::string> join(const controller::BrokerDescription& broker) override;
   Result<void, std::string> serve() override;
   void leave() override;
+  controller::HealthVerdict exchange_vitals(controller::Vitals vitals) override;
   std::int64_t epoch() const override { return epoch_; }
   void directories_changed(std::vector<Uuid> online) override;
   void report(controller::ReplicaReport replicas) override {
@@ -28,6 +30,9 @@ class LocalMembership final : public Membership {
   controller::Controller& controller_;
   const std::int32_t broker_id_;
   std::atomic<std::int64_t> epoch_{-1};
+  std::atomic<bool> awaits_verdict_ = false;
+  Mutex mutex_;
+  controller::HealthVerdict verdict_ GUARDED_BY(mutex_);
 };
 
 }  // namespace barnabas::broker

@@ -32,6 +32,8 @@ class Membership {
   virtual void report(controller::ReplicaReport replicas) = 0;
   // The metadata has published changes of brokers. One that stops waits until all others know.
   virtual void brokers_changed() {}
+  // Sends the vitals soon, and returns the controller's verdict on earlier ones. Does not block.
+  virtual controller::HealthVerdict exchange_vitals(controller::Vitals vitals) = 0;
   // The log directories that take no new partitions. A controller in this process sees them itself.
   virtual void cordon(const std::vector<Uuid>& /*directories*/) {}
   // Calls `done` when the controller knows the result of the last cordon(), or after a while.

@@ -157,6 +157,19 @@ void RemoteMembership::report(controller::ReplicaReport replicas) {
   if (epoch_ >= 0) beat();
 }
 
+controller::HealthVerdict RemoteMembership::exchange_vitals(controller::Vitals vitals) {
+  ReleasableLock lock(mutex_);
+  const bool is_news = vitals != vitals_ || vitals != controller::Vitals();
+  vitals_ = std::move(vitals);
+  controller::HealthVerdict verdict = verdict_;
+  // Without a controller, the probes end.
+  verdict_.should_probe = false;
+  has_news_ |= is_news;
+  lock.unlock();
+  if (is_news) beat();
+  return verdict;
+}
+
 void RemoteMembership::cordon(const std::vector<Uuid>& directories) {
   {
     const MutexLock lock(mutex_);
@@ -218,6 +231,10 @@ void RemoteMembership::beat() {
     has_news_ = false;
     request.want_fence = needs_fence();
     request.want_shut_down = wants_stop_;
+    request.delay_ms = vitals_.delay_ms;
+    request.ailment = vitals_.ailment;
+    request.silent_leaders = vitals_.silent_leaders;
+    request.set_aside_for = verdict_.set_aside_for;
     request.offline_log_dirs = offline_;
     cordoned = cordoned_;
     if (sends_cordons_) request.cordoned_log_dirs = cordoned_;
@@ -256,6 +273,7 @@ void RemoteMembership::heard(const Heard& response, const std::vector<Uuid>& cor
       sends_cordons_ = false;
     if (response && error == ErrorCode::kNone) {
       heard_cordoned_ = cordoned;
+      verdict_ = {response->set_aside_for, response->should_probe};
       if (is_fenced_ != response->is_fenced && !wants_stop_)
         remote_membership_logger.info(response->is_fenced ? "The broker has been fenced"
                                                           : "The broker has been unfenced");

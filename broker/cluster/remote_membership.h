@@ -47,6 +47,7 @@ class RemoteMembership final : public Membership {
   void directories_changed(std::vector<Uuid> online) override;
   void report(controller::ReplicaReport replicas) override;
   void brokers_changed() override;
+  controller::HealthVerdict exchange_vitals(controller::Vitals vitals) override;
   void cordon(const std::vector<Uuid>& directories) override;
   void after_cordon(Task done) override { after_cordon(std::move(done), settings_.interval); }
 
@@ -77,6 +78,8 @@ class RemoteMembership final : public Membership {
   bool sends_cordons_ GUARDED_BY(mutex_) = false;
   controller::ReplicaReport replicas_ GUARDED_BY(mutex_);
   bool controller_knows_full_ GUARDED_BY(mutex_) = true;  // according to its last answer
+  controller::Vitals vitals_ GUARDED_BY(mutex_);
+  controller::HealthVerdict verdict_ GUARDED_BY(mutex_);
   bool wants_fence_ GUARDED_BY(mutex_) = true;
   bool wants_stop_ GUARDED_BY(mutex_) = false;
   bool is_fenced_ GUARDED_BY(mutex_) = true;

@@ -249,6 +249,8 @@ controller::ControllerConfig controller_config(const ConfigLayers& layers) {
   config.settings.unclean_leader_election = layers.flag("unclean.leader.election.enable");
   config.settings.delete_topic_enable = layers.flag("delete.topic.enable");
   config.settings.min_leader_epoch = integer32(layers, "barnabas.leader.epoch.min");
+  config.settings.sets_sick_aside = layers.flag("barnabas.sick.nodes.enable");
+  config.settings.sick_backoff_ms = layers.integer("barnabas.sick.nodes.backoff.max.ms");
   config.settings.session_timeout_ms = layers.integer("broker.session.timeout.ms");
   config.settings.balance_after_ms = layers.flag("auto.leader.rebalance.enable")
                                          ? layers.integer("leader.imbalance.check.interval.seconds") * 1000

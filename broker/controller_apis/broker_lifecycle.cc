@@ -81,6 +81,8 @@ void handle_broker_heartbeat(const dispatch::RequestContext& context, const Node
   beat.metadata_offset = request.current_metadata_offset;
   beat.wants_fence = request.want_fence;
   beat.wants_shutdown = request.want_shut_down;
+  beat.vitals = {request.delay_ms, std::move(request.ailment), std::move(request.silent_leaders),
+                 std::move(request.set_aside_for)};
   beat.offline_directories = std::move(request.offline_log_dirs);
   if (request.cordoned_log_dirs) beat.cordoned_directories = std::move(*request.cordoned_log_dirs);
   beat.replicas.full_directories = std::move(request.full_log_dirs);
@@ -95,6 +97,8 @@ void handle_broker_heartbeat(const dispatch::RequestContext& context, const Node
         if (heard) {
           response.is_caught_up = heard->is_caught_up;
           response.is_fenced = heard->is_fenced;
+          response.set_aside_for = heard->health.set_aside_for;
+          response.should_probe = heard->health.should_probe;
           response.should_shut_down = heard->may_shut_down;
           response.knows_full_log_dirs = true;
         } else {

@@ -24,6 +24,8 @@ constexpr std::chrono::milliseconds kFirstPause(20);
 // usually follow, and the leader may refuse the first attempts because it does not know its role yet.
 constexpr std::chrono::milliseconds kHurry(250);
 constexpr std::chrono::milliseconds kShortWait(20);
+// In addition to the time for which a leader may hold a fetch.
+constexpr std::chrono::seconds kMaxLeaderSilence(4);
 constexpr int kFailuresToLog = 5;
 // A leader checks the batches that a follower asks for again and again. If an epoch still goes back after
 // this time, the leader's log is right.
@@ -101,8 +103,42 @@ void ReplicaFetcher::stop() {
   });
 }
 
+bool ReplicaFetcher::is_silent() const {
+  return std::chrono::seconds(silent_seconds_.load()) > settings_.wait + kMaxLeaderSilence;
+}
+
+// The loop counts, so that the time for which it is blocked is not held against the leader.
+bool ReplicaFetcher::check_silence(bool is_leader_active) {
+  if (!is_leader_active)
+    silent_seconds_ = 0;
+  else if (!counts_silence_.exchange(true))
+    environment_.loop->post([self = shared_from_this()] { self->count_silence(); });
+  return is_silent();
+}
+
+void ReplicaFetcher::count_silence() {
+  counts_silence_ = false;
+  const bool fetches = !sources_.empty() && lacks_answer_ && !session_.wanted().empty();
+  if (!is_silent()) {
+    silent_seconds_ = fetches ? silent_seconds_ + 1 : 0;
+    return;
+  }
+  if (fetches || stopped_ || std::exchange(probes_, true)) return;
+  // The probe would wait behind the last fetch.
+  environment_.peers.disconnect(leader_);
+  protocol::ListOffsetsRequest request;
+  request.replica_id = settings_.broker_id;
+  environment_.peers.send<protocol::ListOffsetsResponse>(
+      leader_, std::move(request), {.timeout = kMaxLeaderSilence},
+      [self = shared_from_this()](const Result<protocol::ListOffsetsResponse, client::Error>& response) {
+        self->probes_ = false;
+        if (response) self->silent_seconds_ = 0;
+      });
+}
+
 std::optional<WantedRecords> ReplicaFetcher::wanted(const Source& source, Time now) const {
   if (source.not_before > now || !source.partition->can_copy()) return std::nullopt;
+  if (environment_.is_aside && environment_.is_spared_by(*source.partition)) return std::nullopt;
   // A full replica only reports its end, and only to a leader that may need it to find the committed records.
   const bool is_full = source.partition->log().folder().lacks_space();
   if (is_full && (source.answered_reports >= kMaxReports || source.next_report > now ||
@@ -117,6 +153,8 @@ std::optional<WantedRecords> ReplicaFetcher::wanted(const Source& source, Time n
 }
 
 void ReplicaFetcher::update_session(Time now) {
+  if (environment_.is_aside)
+    for (const auto& [key, source] : sources_) due_.insert(key);
   for (auto key = due_.begin(); key != due_.end();) {
     const auto found = sources_.find(*key);
     Source* source = found == sources_.end() ? nullptr : &found->second;
@@ -154,7 +192,7 @@ void ReplicaFetcher::fetch() {
   const Time now = time();
   update_session(now);
   if (now >= next_starts_) ask_starts_for_full(now);
-  if (session_.wanted().empty()) return fetch_after(kFirstPause);
+  if (session_.wanted().empty()) return fetch_after(environment_.is_aside ? kHurry : kFirstPause);
   protocol::FetchRequest request;
   request.replica_state.replica_id = settings_.broker_id;
   request.replica_state.replica_epoch = environment_.broker_epoch();
@@ -163,7 +201,7 @@ void ReplicaFetcher::fetch() {
   request.min_bytes = settings_.bytes_min;
   request.max_bytes = settings_.bytes_max;
   session_.prepare(request);
-  busy_ = true;
+  busy_ = lacks_answer_ = true;
   environment_.peers.send<protocol::FetchResponse>(
       leader_, std::move(request), {.timeout = settings_.timeout},
       [self = shared_from_this()](Result<protocol::FetchResponse, client::Error> response) {
@@ -182,6 +220,8 @@ void ReplicaFetcher::answered(Result<protocol::FetchResponse, client::Error> res
       fetcher_logger.warn("Cannot fetch from broker ", leader_, ": ", response.error().to_string());
     return fetch_after(kUnreachablePause);
   }
+  lacks_answer_ = false;
+  silent_seconds_ = 0;
   if (!std::exchange(is_reachable_, true)) fetcher_logger.info("Fetching from broker ", leader_, " again");
   const ErrorCode error = protocol::error_from_wire(response->error_code);
   if (!session_.answered(error, response->session_id)) {

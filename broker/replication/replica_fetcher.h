@@ -49,7 +49,9 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
     Scheduler& pool;
     const Clock& clock;
     std::function<std::int64_t()> broker_epoch;
-    ReplicationQuota& quota;               // follower.replication.throttled.rate
+    ReplicationQuota& quota;            // follower.replication.throttled.rate
+    const std::atomic<bool>& is_aside;  // see Replication::set_aside
+    std::function<bool(const Partition&)> is_spared_by;
     SkipRemotePart skip_remote_part = {};  // empty without tiered storage
   };
   // The references in `environment` must outlive the last callback.
@@ -65,6 +67,9 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   void remove(std::shared_ptr<Partition> partition);
   // The partition's log has changed without a response, for example by retention or a full disk.
   void refresh(const Partition& partition);
+  // Call once a second. Returns whether the leader has stopped answering. Such a leader is asked until it
+  // answers or is fenced, even if it has lost its partitions.
+  bool check_silence(bool is_leader_active);
   // Begins no more fetches.
   void stop();
 
@@ -99,6 +104,8 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
     return {partition.topic_id(), partition.name().partition};
   }
   Time time() const { return Time(environment_.clock.monotonic_ns()); }
+  bool is_silent() const;
+  void count_silence();
   void hurry();
   void fetch();
   void fetch_after(std::chrono::milliseconds delay);
@@ -135,6 +142,10 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   bool busy_ = false;
   bool stopped_ = false;
   bool is_reachable_ = true;
+  bool lacks_answer_ = false;  // to the last fetch
+  bool probes_ = false;
+  std::atomic<bool> counts_silence_ = false;  // the loop has such a task
+  std::atomic<int> silent_seconds_ = 0;
   TimerId timer_ = 0;
   Counter responses_, copied_bytes_;
 };

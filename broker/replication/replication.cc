@@ -5,6 +5,9 @@
 #include <set>
 #include <utility>
 
+#include "common/contains.h"
+#include "controller/managers/cluster_view.h"
+
 namespace barnabas::broker {
 namespace {
 
@@ -32,8 +35,9 @@ const std::shared_ptr<ReplicaFetcher>& Replication::fetcher_for(const Partition&
                                          concat("fetcher-", index), settings_.broker_id);
   source.fetch_rate = {0, environment_.clock.monotonic_ns()};
   source.fetcher = std::make_shared<ReplicaFetcher>(
-      ReplicaFetcher::Environment{*source.peers, loop, threads, environment_.clock, environment_.broker_epoch,
-                                  environment_.quota, environment_.skip_remote_part},
+      ReplicaFetcher::Environment{
+          *source.peers, loop, threads, environment_.clock, environment_.broker_epoch, environment_.quota,
+          is_aside_, std::bind_front(&Replication::is_spared_by, this), environment_.skip_remote_part},
       settings_, leader);
   return source.fetcher;
 }
@@ -59,6 +63,24 @@ void Replication::role_changed(const std::shared_ptr<Partition>& partition) {
   if (!from) return;
   const auto& fetcher = fetcher_for(*partition, from->leader);
   copied_[partition.get()] = {*from, fetcher, fetcher->add(partition, from->leader_epoch), partition->name()};
+}
+
+bool Replication::is_spared_by(const Partition& partition) const {
+  const auto image = environment_.metadata.get();
+  const auto topic = image->topic(partition.topic_id());
+  const auto* state = topic ? topic->partition(partition.name().partition) : nullptr;
+  const controller::ControllerSettings defaults;
+  return state != nullptr && !contains(state->isr, settings_.broker_id) &&
+         controller::ClusterView(*image, defaults).can_spare(settings_.broker_id, topic->name, *state);
+}
+
+std::vector<std::int32_t> Replication::check_leaders() {
+  const auto image = environment_.metadata.get();
+  std::set<std::int32_t> silent;
+  const MutexLock lock(mutex_);
+  for (const auto& [key, source] : sources_)
+    if (source.fetcher->check_silence(image->broker_active(key.first))) silent.insert(key.first);
+  return {silent.begin(), silent.end()};
 }
 
 Replication::Progress Replication::progress() {

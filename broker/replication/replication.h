@@ -45,6 +45,11 @@ class Replication {
   void propose(const std::shared_ptr<Partition>& partition, controller::AlterPartition wanted) {
     proposals_->add(partition, std::move(wanted));
   }
+  // Call once a second. Returns the unfenced brokers that have stopped answering fetches.
+  std::vector<std::int32_t> check_leaders();
+  // A broker that is set aside copies only the partitions that need it, because a leader also waits for a
+  // follower that is about to be in sync.
+  void set_aside(bool is_aside) { is_aside_ = is_aside; }
   // Ends all copying before it returns. Not from an I/O thread. Idempotent.
   void stop();
 
@@ -74,11 +79,13 @@ class Replication {
   const std::shared_ptr<ReplicaFetcher>& fetcher_for(const Partition& partition, std::int32_t leader)
       REQUIRES(mutex_);
   void check();
+  bool is_spared_by(const Partition& partition) const;
 
   const Environment environment_;
   const FetcherSettings settings_;
   const std::size_t fetchers_;
   const std::shared_ptr<InSyncProposals> proposals_;
+  std::atomic<bool> is_aside_ = false;
   Mutex mutex_;
   bool stopped_ GUARDED_BY(mutex_) = false;
   std::map<std::pair<std::int32_t, std::size_t>, Source> sources_ GUARDED_BY(mutex_);  // by leader and index

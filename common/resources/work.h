@@ -53,6 +53,8 @@ inline constexpr Work kRemoteCache{"remote-cache", 1};
 inline constexpr Work kRestConsumers{"rest-consumers", 1};
 inline constexpr Work kScrapes{"metrics", 1};
 inline constexpr Work kListenerChanges{"listeners", 1};
+inline constexpr Work kHealthChecks{"health", 1};
+inline constexpr Work kDiskProbes{"disk-probe", 1};
 inline constexpr Work kTestControls{"controls", 1};
 inline constexpr Work kZooKeeperReads{"zookeeper-reads", 1};
 inline constexpr Work kProxyKeys{"keys", 1};

@@ -265,6 +265,21 @@ MetadataRecords BrokerManager::relieve(const MetadataImage& image, std::int32_t 
   return records;
 }
 
+MetadataRecords BrokerManager::set_aside(const MetadataImage& image, std::int32_t broker) const {
+  MetadataRecords records;
+  const ClusterView view(image, settings_);
+  image.for_each_topic([&](const std::shared_ptr<const TopicImage>& topic) {
+    for (std::int32_t i = 0; i < topic->partition_count(); ++i) {
+      const PartitionImage* partition = topic->partition(i);
+      if (!partition || !contains(partition->isr, broker) || !view.can_spare(broker, topic->name, *partition))
+        continue;
+      if (auto record = change_without(view, *topic, i, broker).build())
+        records.emplace_back(std::move(*record));
+    }
+  });
+  return records;
+}
+
 Decision<ApiError> BrokerManager::assign_directories(const MetadataImage& image, std::int32_t broker,
                                                      std::int64_t epoch,
                                                      const std::vector<ReplicaDirectory>& replicas) const {

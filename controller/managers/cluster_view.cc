@@ -54,6 +54,13 @@ std::int32_t ClusterView::min_isr(std::string_view topic, const PartitionImage& 
   return fewest;
 }
 
+bool ClusterView::can_spare(std::int32_t broker, std::string_view topic,
+                            const PartitionImage& partition) const {
+  const auto is_successor = [&](std::int32_t one) { return one != broker && may_lead(one, partition); };
+  return std::ranges::any_of(partition.isr, is_successor) &&
+         std::ssize(partition.isr) - std::ranges::count(partition.isr, broker) >= min_isr(topic, partition);
+}
+
 protocol::ConfigRecord cluster_min_isr_record(std::int32_t value) {
   protocol::ConfigRecord record;
   record.resource_type = static_cast<std::int8_t>(ConfigResourceType::kBroker);

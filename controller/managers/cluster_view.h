@@ -33,6 +33,8 @@ class ClusterView {
   bool all_report(const std::vector<std::int32_t>& brokers) const;
   // The fewest in-sync replicas with which any leader of the partition commits records.
   std::int32_t min_isr(std::string_view topic, const PartitionImage& partition) const;
+  // Whether the partition has min_isr() in-sync replicas without this broker, and one of them may lead.
+  bool can_spare(std::int32_t broker, std::string_view topic, const PartitionImage& partition) const;
   bool unclean_election(std::string_view topic) const;
 
  private:

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "common/contains.h"
 #include "controller/managers/cluster_view.h"
 #include "controller/managers/partition_change.h"
 
@@ -76,6 +77,10 @@ AlteredPartition InSyncManager::alter_one(const MetadataImage& image, std::int32
   PartitionChange change = change_of(view, *topic, wanted.partition);
   change.target_isr.clear();
   for (const InSyncReplica& replica : wanted.isr) change.target_isr.push_back(replica.broker);
+  if (const std::int32_t aside = sick_ != nullptr ? sick_->aside() : -1;
+      contains(change.target_isr, aside) && !contains(partition->isr, aside) &&
+      view.can_spare(aside, topic->name, *partition))
+    return refuse(ErrorCode::kIneligibleReplica);
   change.recovers = wanted.recovery_state != kRecovering;
   if (view.unclean_election(topic->name)) change.election = Election::kUnclean;
   altered.state = *partition;

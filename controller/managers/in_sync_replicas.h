@@ -7,6 +7,7 @@
 #include "controller/image/metadata_image.h"
 #include "controller/managers/decision.h"
 #include "controller/managers/settings.h"
+#include "controller/managers/sick_brokers.h"
 #include "controller/node_commands.h"
 
 namespace barnabas::controller {
@@ -14,7 +15,8 @@ namespace barnabas::controller {
 // Computes metadata records from an image; has no state of its own.
 class InSyncManager {
  public:
-  explicit InSyncManager(const ControllerSettings& settings) : settings_(settings) {}
+  explicit InSyncManager(const ControllerSettings& settings, const SickBrokers* sick = nullptr)
+      : settings_(settings), sick_(sick) {}
 
   // One result for each partition, in order. `leader` is the broker that asks.
   Decision<std::vector<AlteredPartition>> alter(const MetadataImage& image, std::int32_t leader,
@@ -25,6 +27,7 @@ class InSyncManager {
                              MetadataRecords& records) const;
 
   const ControllerSettings& settings_;
+  const SickBrokers* sick_;
 };
 
 }  // namespace barnabas::controller

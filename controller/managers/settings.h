@@ -21,6 +21,8 @@ struct ControllerSettings {
   bool unclean_leader_election = false;         // unclean.leader.election.enable
   bool delete_topic_enable = true;              // delete.topic.enable
   std::int32_t min_leader_epoch = 0;            // barnabas.leader.epoch.min
+  bool sets_sick_aside = true;                  // barnabas.sick.nodes.enable
+  std::int64_t sick_backoff_ms = 600'000;       // barnabas.sick.nodes.backoff.max.ms
   std::int32_t max_records_per_batch = 10'000;  // larger requests are rejected
   std::int64_t session_timeout_ms = 9'000;      // broker.session.timeout.ms
   // leader.imbalance.check.interval.seconds; 0 without auto.leader.rebalance.enable

@@ -95,6 +95,32 @@ TEST_F(RemoteBrokersTest, ServeOnceTheyKnowTheirOwnRegistration) {
   EXPECT_EQ(node.active->heartbeat(stale).first.error().code, ErrorCode::kStaleBrokerEpoch);
 }
 
+TEST_F(RemoteBrokersTest, ASickOneIsInSyncOnlyWhereItIsNeeded) {
+  for (const std::int32_t id : {1, 2, 3}) {
+    BrokerDescription broker = description(id);
+    broker.min_isr = 2;
+    ASSERT_TRUE(enrol(broker));
+    BrokerHeartbeat well = beat(id);
+    well.vitals.delay_ms = 1;
+    send(well);
+  }
+  create(3);
+  const std::int32_t sick = partition().leader;
+  BrokerHeartbeat ailing = beat(sick);
+  ailing.vitals = {5000, "its disk hangs"};
+  EXPECT_EQ(send(ailing).health.set_aside_for, "its disk hangs");
+  const std::int32_t leader = partition().leader;
+  ASSERT_NE(leader, sick);
+  EXPECT_EQ(partition().isr.size(), 2U);
+  EXPECT_EQ(propose(leader, {1, 2, 3}, partition().partition_epoch).error.code,
+            ErrorCode::kIneligibleReplica);
+
+  EXPECT_TRUE(propose(leader, {leader}, partition().partition_epoch).error.ok());
+  EXPECT_TRUE(propose(leader, {leader, sick}, partition().partition_epoch).error.ok());
+  send(ailing);
+  EXPECT_EQ(partition().isr, (Brokers{leader, sick}));
+}
+
 TEST_F(RemoteBrokersTest, SilentOnesLoseTheirLeaderships) {
   join(1);
   join(2);

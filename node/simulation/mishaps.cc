@@ -39,6 +39,10 @@ std::vector<Mishaps::Kind> Mishaps::possible_kinds() const {
   add(2, {"slow_network", &Mishaps::slow_network, Reach::kSlow});
   add(1, {"clogged_network", &Mishaps::clogged_network, Reach::kCluster});
   add(1, {"slow_disk", &Mishaps::slow_disk, Reach::kCluster});
+  add(1, {"slow_writes", &Mishaps::slow_writes, Reach::kCluster});
+  // With a shorter time, a sick leader can drop its followers before it is set aside.
+  const bool keeps_followers = plan_.choices.at("replica.lag.time.max.ms") == "10000";
+  add(2, {"hung_disk", &Mishaps::hung_disk, keeps_followers ? Reach::kNode : Reach::kCluster});
   add(5, {"full_disk", &Mishaps::full_disk, Reach::kNode});
   add(plan_.disks * plan_.disks, {"failed_disk", &Mishaps::failed_disk, Reach::kNode});
   add(2, {"failed_write", &Mishaps::failed_write, Reach::kNode});
@@ -316,6 +320,21 @@ Mishaps::Ending Mishaps::slow_disk(Host& host) {
   Disk& disk = dice_.element(host.disks());
   disk.sync_time = dice_.pick<Time>({100ms, 3s});
   return [this, &disk] { disk.sync_time = plan_.sync_time; };
+}
+
+Mishaps::Ending Mishaps::slow_writes(Host& host) {
+  Disk& disk = dice_.element(host.disks());
+  ++disk.slow_changes;
+  return [&disk] { --disk.slow_changes; };
+}
+
+// Nothing watches a node that is still starting.
+Mishaps::Ending Mishaps::hung_disk(Host& host) {
+  if (!host.trouble().empty()) return freeze(host);
+  Disk& disk = dice_.element(host.disks());
+  int& hangs = plan_.is_synced() && dice_.one_in(2) ? disk.hung_syncs : disk.hung_changes;
+  ++hangs;
+  return [&hangs] { --hangs; };
 }
 
 Mishaps::Ending Mishaps::full_disk(Host& host) {

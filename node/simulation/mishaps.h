@@ -83,6 +83,8 @@ class Mishaps {
   Ending slow_network(Host& host);
   Ending clogged_network(Host& host);
   Ending slow_disk(Host& host);
+  Ending slow_writes(Host& host);
+  Ending hung_disk(Host& host);
   Ending full_disk(Host& host);
   Ending failed_disk(Host& host);
   Ending failed_write(Host& host);

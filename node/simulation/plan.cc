@@ -37,6 +37,7 @@ const std::map<std::string, std::vector<const char*>> kSettingValues = {
     {"barnabas.log.check.bytes.per.second", {"1000000000"}},
     {"barnabas.log.check.interval.ms", {"3000", "15000"}},
     {"barnabas.log.reserve.bytes", {"1048576"}},
+    {"barnabas.sick.nodes.backoff.max.ms", {"3000", "10000"}},
     {"broker.heartbeat.interval.ms", {"400"}},
     {"broker.session.timeout.ms", {"2000", "2000", "9000"}},
     {"controller.listener.names", {"CONTROLLER"}},

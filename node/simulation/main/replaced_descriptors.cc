@@ -154,6 +154,10 @@ REPLACE(int, connect, int number, const sockaddr_in* address, socklen_t) {
   find<Socket>(number).connect(endpoint_of(*address));
   return with_errno(-EINPROGRESS);
 }
+REPLACE(int, shutdown, int number, int) {
+  find<Socket>(number).sever();
+  return 0;
+}
 REPLACE(int, getsockname, int number, sockaddr_in* address, socklen_t* size) {
   return tell(find<Socket>(number).local(), address, size);
 }

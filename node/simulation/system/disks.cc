@@ -22,6 +22,10 @@ auto access_disk(Disk& disk, Access access, Operation operation) -> decltype(ope
     turns.wake(&disk);
     turns.yield();
   }
+  while ((access == Access::kSync && disk.hung_syncs > 0) ||
+         (access != Access::kRead && disk.hung_changes > 0))
+    turns.sleep(100ms);
+  if (access == Access::kChange && disk.slow_changes > 0) turns.sleep(300ms);
   if (access == Access::kSync) turns.sleep(turns.dice().up_to(disk.sync_time / 2));
   if (disk.failures > 0) return std::unexpected(storage::IoError{EIO, "using " + disk.path});
   if (access != Access::kRead && disk.changes_until_error > 0 && --disk.changes_until_error == 0)

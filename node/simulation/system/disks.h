@@ -20,6 +20,8 @@ struct Disk {
   std::shared_ptr<storage::SimulatedFileSystem> files;
   Time sync_time;    // the longest
   int failures = 0;  // While this is above 0, each operation fails with EIO.
+  // While these are above 0, syncs wait, changes wait, and each change takes 300 ms.
+  int hung_syncs = 0, hung_changes = 0, slow_changes = 0;
   // If above 0, the process freezes before so many more changes, and the threads that wait for the disk wake.
   int changes_until_freeze = 0;
   // If above 0, a single change fails with `error` after so many more.
