@@ -79,8 +79,16 @@ AlteredPartition InSyncManager::alter_one(const MetadataImage& image, std::int32
   for (const InSyncReplica& replica : wanted.isr) change.target_isr.push_back(replica.broker);
   if (const std::int32_t aside = sick_ != nullptr ? sick_->aside() : -1;
       contains(change.target_isr, aside) && !contains(partition->isr, aside) &&
-      view.can_spare(aside, topic->name, *partition))
+      view.can_spare(aside, topic->name, *partition)) {
+    // The leader now commits without that replica. A delayed copy of its request may arrive when no broker is
+    // aside, so this record raises the partition epoch.
+    protocol::PartitionChangeRecord unchanged;
+    unchanged.topic_id = wanted.topic_id;
+    unchanged.partition_id = wanted.partition;
+    unchanged.isr = partition->isr;
+    records.emplace_back(std::move(unchanged));
     return refuse(ErrorCode::kIneligibleReplica);
+  }
   change.recovers = wanted.recovery_state != kRecovering;
   if (view.unclean_election(topic->name)) change.election = Election::kUnclean;
   altered.state = *partition;

@@ -112,8 +112,10 @@ TEST_F(RemoteBrokersTest, ASickOneIsInSyncOnlyWhereItIsNeeded) {
   const std::int32_t leader = partition().leader;
   ASSERT_NE(leader, sick);
   EXPECT_EQ(partition().isr.size(), 2U);
-  EXPECT_EQ(propose(leader, {1, 2, 3}, partition().partition_epoch).error.code,
-            ErrorCode::kIneligibleReplica);
+  const std::int32_t epoch = partition().partition_epoch;
+  EXPECT_EQ(propose(leader, {1, 2, 3}, epoch).error.code, ErrorCode::kIneligibleReplica);
+  // No controller can accept a delayed copy of the refused request.
+  EXPECT_EQ(propose(leader, {1, 2, 3}, epoch).error.code, ErrorCode::kInvalidUpdateVersion);
 
   EXPECT_TRUE(propose(leader, {leader}, partition().partition_epoch).error.ok());
   EXPECT_TRUE(propose(leader, {leader, sick}, partition().partition_epoch).error.ok());
