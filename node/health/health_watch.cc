@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/configs/component_settings.h"
+#include "common/contains.h"
 #include "common/logging.h"
 #include "common/strings/text.h"
 #include "node/node.h"
@@ -68,7 +69,9 @@ int HealthWatch::check_threads() {
 void HealthWatch::probe() {
   const bool syncs = broker::flushes_in_groups(*node_.parts().configs.layers());
   std::int64_t longest_ms = 0;
+  const std::vector<std::string> offline = node_.parts().logs.log_dirs().offline_paths();
   for (const std::string& directory : node_.parts().logs.directories()) {
+    if (contains(offline, directory)) continue;  // It may hang, but no client waits for it.
     const std::string path = storage::join_path(directory, "barnabas.probe");
     const auto began = std::chrono::steady_clock::now();
     if (const auto file = files_.open(path, storage::OpenMode::kCreate);
