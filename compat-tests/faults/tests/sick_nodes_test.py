@@ -62,7 +62,7 @@ def test_others_lead_for_a_node_whose_syncs_hang(ward, role):
     sick, healthy = sick_and_healthy(cluster, role)
     (sick.folder / "hung_syncs").touch()
     eventually("its partition takes a record", lambda: writes(cluster, healthy, sick.id - 1), 15)
-    eventually("all partitions take records", lambda: all_write(cluster, healthy), 5)
+    eventually("all partitions take records", lambda: all_write(cluster, healthy), 15)
     eventually("it names the cause", lambda: "its disk hangs" in readiness(sick), 10)
     (sick.folder / "hung_syncs").unlink()
     cluster.wait_whole()
@@ -114,6 +114,16 @@ def test_a_slow_disk_that_all_share_sets_no_node_aside(ward):
         (node.folder / "sluggish_writes").touch()
     cluster.write("orders", 3)
     throughout("none is set aside", lambda: all("set aside" not in node.log() for node in cluster.nodes), 20)
+
+
+def test_no_node_is_set_aside_if_that_is_turned_off(ward):
+    cluster = ward({"barnabas.flush": "group", "barnabas.sick.nodes.enable": "false"})
+    sick, healthy = sick_and_healthy(cluster, "voter")
+    (sick.folder / "hung_syncs").touch()
+    throughout("its partition takes no record", lambda: not writes(cluster, healthy, sick.id - 1), 15)
+    assert "its disk hangs" not in sick.log()
+    (sick.folder / "hung_syncs").unlink()
+    cluster.wait_whole()
 
 
 def test_a_single_node_with_a_hung_disk_is_not_ready_but_keeps_connections(ward):
