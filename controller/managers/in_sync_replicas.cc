@@ -71,6 +71,17 @@ AlteredPartition InSyncManager::alter_one(const MetadataImage& image, std::int32
   if (partition == nullptr) return refuse(ErrorCode::kUnknownTopicOrPartition);
   ErrorCode error = check_epochs(*partition, leader, wanted);
   if (error == ErrorCode::kNone) error = check_replicas(image, *partition, leader, wanted);
+  // The leader then commits without the refused replica. A delayed copy of its request may arrive when that
+  // replica is eligible again, so a record raises the partition epoch.
+  const auto refuse_for_now = [&] {
+    protocol::PartitionChangeRecord unchanged;
+    unchanged.topic_id = wanted.topic_id;
+    unchanged.partition_id = wanted.partition;
+    unchanged.isr = partition->isr;
+    records.emplace_back(std::move(unchanged));
+    return refuse(ErrorCode::kIneligibleReplica);
+  };
+  if (error == ErrorCode::kIneligibleReplica) return refuse_for_now();
   if (error != ErrorCode::kNone) return refuse(error);
 
   const ClusterView view(image, settings_);
@@ -79,16 +90,8 @@ AlteredPartition InSyncManager::alter_one(const MetadataImage& image, std::int32
   for (const InSyncReplica& replica : wanted.isr) change.target_isr.push_back(replica.broker);
   if (const std::int32_t aside = sick_ != nullptr ? sick_->aside() : -1;
       contains(change.target_isr, aside) && !contains(partition->isr, aside) &&
-      view.can_spare(aside, topic->name, *partition)) {
-    // The leader now commits without that replica. A delayed copy of its request may arrive when no broker is
-    // aside, so this record raises the partition epoch.
-    protocol::PartitionChangeRecord unchanged;
-    unchanged.topic_id = wanted.topic_id;
-    unchanged.partition_id = wanted.partition;
-    unchanged.isr = partition->isr;
-    records.emplace_back(std::move(unchanged));
-    return refuse(ErrorCode::kIneligibleReplica);
-  }
+      view.can_spare(aside, topic->name, *partition))
+    return refuse_for_now();
   change.recovers = wanted.recovery_state != kRecovering;
   if (view.unclean_election(topic->name)) change.election = Election::kUnclean;
   altered.state = *partition;

@@ -197,7 +197,9 @@ TEST_F(RemoteBrokersTest, LeadersChangeTheInSyncReplicas) {
   EXPECT_TRUE(node.active->fence_broker(other, node.image().broker(other)->epoch).first.ok());
   EXPECT_EQ(propose(leader, {leader, other}, 1).error.code, ErrorCode::kIneligibleReplica);
   send(beat(other));
-  EXPECT_TRUE(propose(leader, {leader, other}, 1).error.ok());
+  // This is a delayed copy of the refused request.
+  EXPECT_EQ(propose(leader, {leader, other}, 1).error.code, ErrorCode::kInvalidUpdateVersion);
+  EXPECT_TRUE(propose(leader, {leader, other}, 2).error.ok());
   EXPECT_EQ(partition().isr, (Brokers{leader, other}));
 }
 
