@@ -74,8 +74,8 @@ class OwnNode final : public services::Node {
     return image->partition_count() <= kMaxPartitions && own.groups * brokers <= kMaxGroups &&
            own.offsets * brokers <= kMaxOffsets;
   }
-  void metrics(std::move_only_function<void(std::string)> answer) const override {
-    scrapes_.run([this, answer = std::move(answer)]() mutable { answer(metrics_.text()); });
+  void metrics(MetricsLevel level, std::move_only_function<void(PackedText)> answer) const override {
+    scrapes_.run([this, level, answer = std::move(answer)]() mutable { answer(metrics_.scrape(level)); });
   }
   const security::Authorizer* authorizer() const override { return node_.authorizer(); }
 

@@ -269,7 +269,7 @@ TEST_F(ProxyCompareTest, ReportsExactlyWhatDiffers) {
   ASSERT_EQ(found.size(), 2u) << text_of(found);
   EXPECT_EQ(found[0], (Difference{"results[2,short].configs[retention.ms].value", "1000", "2000"}));
 
-  EXPECT_TRUE(proxy::proxy_metrics(*proxy).contains(
+  EXPECT_TRUE(proxy::proxy_metrics(*proxy).text().contains(
       "barnabas_proxy_compared_different_total{cluster=\"default\"} 2"));
   const http::Router router = proxy::make_proxy_api(*proxy, [] { return std::vector<std::string>(); });
   Json shown;

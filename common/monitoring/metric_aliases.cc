@@ -13,11 +13,15 @@ constexpr double kRateSeconds = 60;
 // Calls `see` with each sample, "name{labels} value\n", without its name. The writer adds no timestamps or
 // exemplars.
 template <class See>
-void for_each_sample(std::string_view samples, std::size_t name_size, See see) {
-  while (!samples.empty()) {
-    const std::size_t end = samples.find('\n');
-    see(samples.substr(name_size, end + 1 - name_size));
-    samples.remove_prefix(end + 1);
+void for_each_sample(const PackedText& all, std::size_t name_size, See see) {
+  for (std::size_t index = 0; index < all.piece_count(); ++index) {
+    const std::string piece = all.piece(index);
+    std::string_view samples = piece;
+    while (!samples.empty()) {
+      const std::size_t end = samples.find('\n');
+      see(samples.substr(name_size, end + 1 - name_size));
+      samples.remove_prefix(end + 1);
+    }
   }
 }
 
@@ -36,27 +40,27 @@ double MovingRate::update(double total, std::int64_t now_ns) {
 
 void MetricAliases::write(MetricsWriter& writer, std::int64_t now_ns) {
   ++looks_;
-  std::string samples;
   for (const MetricAlias& row : rows_) {
     const auto source = writer.families_.find(row.source);
     if (source == writer.families_.end()) continue;
     const MetricType type = source->second.type;
-    samples.clear();
+    PackedText samples;
     for_each_sample(source->second.samples, row.source.size(), [&](std::string_view sample) {
-      if (row.rate != 0) return append_rate(row, type, sample, samples, now_ns);
+      if (row.rate != 0) return append_rate(row, type, sample, samples.tail(), now_ns);
       const std::size_t at = sample.find(row.from);
       if (at == std::string_view::npos) return;
-      samples.append(row.name).append(sample.substr(0, at)).append(row.to);
-      samples.append(sample.substr(at + row.from.size()));
+      std::string& out = samples.tail();
+      out.append(row.name).append(sample.substr(0, at)).append(row.to);
+      out.append(sample.substr(at + row.from.size()));
     });
     if (samples.empty()) continue;
     if (row.rate == 0) {
-      writer.family(row.name, source->second.help, type).samples += samples;
+      writer.family(row.name, source->second.help, type).samples.append(std::move(samples));
     } else {
       const std::string times = row.rate == 1 ? "" : concat(", times ", row.rate);
       const std::string help =
           concat("Increase of ", row.source, " per second", times, ", averaged over a minute.");
-      writer.family(row.name, help, MetricType::kGauge).samples += samples;
+      writer.family(row.name, help, MetricType::kGauge).samples.append(std::move(samples));
     }
   }
   std::erase_if(rates_, [this](const auto& entry) { return entry.second.look != looks_; });

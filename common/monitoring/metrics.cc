@@ -84,6 +84,11 @@ void append_sample(std::string& out, std::string_view name, const MetricLabels& 
   out += '\n';
 }
 
+bool is_beyond_level(const MetricLabels& labels, MetricsLevel level) {
+  return level == MetricsLevel::kTopics &&
+         std::ranges::any_of(labels, [](const auto& label) { return label.first == "partition"; });
+}
+
 std::string_view type_name(MetricType type) {
   switch (type) {
     case MetricType::kCounter:
@@ -195,7 +200,7 @@ MetricsWriter::Family& MetricsWriter::family(std::string_view name, std::string_
 
 void MetricsWriter::sample(std::string_view name, std::string_view help, MetricType type,
                            std::string_view labels, double value) {
-  std::string& out = family(name, help, type).samples;
+  std::string& out = family(name, help, type).samples.tail();
   out += name;
   if (!labels.empty()) {
     out += '{';
@@ -209,12 +214,14 @@ void MetricsWriter::sample(std::string_view name, std::string_view help, MetricT
 
 void MetricsWriter::counter(std::string_view name, std::string_view help, const MetricLabels& labels,
                             double value) {
-  append_sample(family(name, help, MetricType::kCounter).samples, name, labels, value);
+  if (is_beyond_level(labels, level_)) return;
+  append_sample(family(name, help, MetricType::kCounter).samples.tail(), name, labels, value);
 }
 
 void MetricsWriter::gauge(std::string_view name, std::string_view help, const MetricLabels& labels,
                           double value) {
-  append_sample(family(name, help, MetricType::kGauge).samples, name, labels, value);
+  if (is_beyond_level(labels, level_)) return;
+  append_sample(family(name, help, MetricType::kGauge).samples.tail(), name, labels, value);
 }
 
 void MetricsWriter::summary(std::string_view name, std::string_view help, const MetricLabels& labels,
@@ -227,7 +234,7 @@ void MetricsWriter::histogram(std::string_view name, std::string_view help, cons
   const std::string rendered = render(labels);
   const std::string before = rendered.empty() ? "" : rendered + ",";
   const std::string after = rendered.empty() ? " " : concat("{", rendered, "} ");
-  std::string& out = family(name, help, MetricType::kHistogram).samples;
+  std::string& out = family(name, help, MetricType::kHistogram).samples.tail();
   std::int64_t count = 0;
   for (std::size_t bucket = 0; bucket <= LatencyHistogram::kBounds.size(); ++bucket) {
     const bool is_last = bucket == LatencyHistogram::kBounds.size();
@@ -266,21 +273,25 @@ void MetricsWriter::summary_of(std::string_view name, std::string_view help, con
   for (const double share : kShownQuantiles) {
     sample(name, help, MetricType::kSummary, concat(before, "quantile=\"", share, "\""), quantiles[index++]);
   }
-  std::string& out = family(name, help, MetricType::kSummary).samples;
+  std::string& out = family(name, help, MetricType::kSummary).samples.tail();
   out += concat(name, "_count", labels.empty() ? "" : concat("{", labels, "}"), " ", count, "\n");
 }
 
 std::string MetricsWriter::text() const {
-  std::string out;
-  std::size_t size = 0;
-  for (const auto& [name, family] : families_) size += 256 + family.samples.size();
-  out.reserve(size);
-  for (const auto& [name, family] : families_) {
+  return MetricsWriter(*this).take().text();
+}
+
+PackedText MetricsWriter::take() {
+  PackedText all;
+  for (auto& [name, family] : families_) {
+    std::string& out = all.tail();
     out += concat("# HELP ", name, " ");
     append_escaped(out, family.help, false);
-    out += concat("\n# TYPE ", name, " ", type_name(family.type), "\n", family.samples);
+    out += concat("\n# TYPE ", name, " ", type_name(family.type), "\n");
+    all.append(std::move(family.samples));
   }
-  return out;
+  families_.clear();
+  return all;
 }
 
 MetricsRegistration::~MetricsRegistration() {
@@ -348,9 +359,9 @@ void MetricsRegistry::remove_collector(std::uint64_t id) {
   collectors_.remove_if([id](const auto& entry) { return entry.first == id; });
 }
 
-std::string MetricsRegistry::text() {
-  const MutexLock scrape(scraping_);
-  MetricsWriter writer(clock_.monotonic_ms());
+PackedText MetricsRegistry::scrape(MetricsLevel level) {
+  const MutexLock alone(scraping_);
+  MetricsWriter writer(clock_.monotonic_ms(), level);
   ReleasableLock lock(mutex_);
   for (const auto& [name, family] : families_) {
     for (const auto& [labels, metric] : family.metrics) {
@@ -374,7 +385,7 @@ std::string MetricsRegistry::text() {
   lock.unlock();
   for (const auto& [id, collector] : collectors_) collector(writer);
   aliases_->write(writer, clock_.monotonic_ns());
-  return writer.text();
+  return writer.take();
 }
 
 }  // namespace barnabas

@@ -17,11 +17,15 @@
 #include <vector>
 
 #include "common/clock.h"
+#include "common/monitoring/packed_text.h"
 #include "common/mutex.h"
 
 namespace barnabas {
 
 enum class MetricType : std::uint8_t { kCounter, kGauge, kSummary, kHistogram };
+
+// kTopics leaves out the collectors' counters and gauges that have the label "partition".
+enum class MetricsLevel : std::uint8_t { kPartitions, kTopics };
 
 // Names and values of labels, in output order.
 using MetricLabels = std::vector<std::pair<std::string, std::string>>;
@@ -92,7 +96,8 @@ class LatencyHistogram;  // common/monitoring/histogram.h
 class MetricsWriter {
  public:
   // Summaries rotate their windows at `now_ms`, a time of Clock::monotonic_ms; -1: they do not rotate.
-  explicit MetricsWriter(std::int64_t now_ms = -1) : now_ms_(now_ms) {}
+  explicit MetricsWriter(std::int64_t now_ms = -1, MetricsLevel level = MetricsLevel::kPartitions)
+      : now_ms_(now_ms), level_(level) {}
 
   void counter(std::string_view name, std::string_view help, const MetricLabels& labels, double value);
   void gauge(std::string_view name, std::string_view help, const MetricLabels& labels, double value);
@@ -108,6 +113,8 @@ class MetricsWriter {
   void zeros(std::string_view name, std::string_view help, const MetricLabels& labels, std::int64_t count);
   // Prometheus' text format, version 0.0.4.
   std::string text() const;
+  // The same; leaves the writer empty.
+  PackedText take();
 
   static constexpr std::string_view kContentType = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -117,7 +124,7 @@ class MetricsWriter {
   struct Family {
     MetricType type;
     std::string help;
-    std::string samples;  // lines
+    PackedText samples;  // lines
   };
   Family& family(std::string_view name, std::string_view help, MetricType type);
   void sample(std::string_view name, std::string_view help, MetricType type, std::string_view labels,
@@ -128,6 +135,7 @@ class MetricsWriter {
                   const Summary& value);
 
   const std::int64_t now_ms_;
+  const MetricsLevel level_;
   std::map<std::string, Family, std::less<>> families_;
 };
 
@@ -189,12 +197,13 @@ class MetricsRegistry {
   // Nothing is kept between scrapes. Callbacks run one at a time; one that waits delays only other scrapes.
   [[nodiscard]] MetricsRegistration collect(std::function<void(MetricsWriter&)> collector);
 
-  // Sets the aliases that text() adds, in this order, and replaces earlier ones. The strings in the rows must
-  // outlive the registry.
+  // Sets the aliases that a scrape adds, in this order, and replaces earlier ones. The strings in the rows
+  // must outlive the registry.
   void set_aliases(std::span<const MetricAlias> aliases);
 
   // All metrics in Prometheus' text format.
-  std::string text();
+  PackedText scrape(MetricsLevel level);
+  std::string text() { return scrape(MetricsLevel::kPartitions).text(); }
 
  private:
   friend class MetricsRegistration;

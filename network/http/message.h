@@ -48,6 +48,7 @@ struct Request {
   std::string address = {};              // of the client
   std::string last_event_id = {};        // the header
   std::string content_type = {};         // the header
+  std::string accept_encoding = {};      // the header
   std::vector<std::string> realms = {};  // of a server for several clusters: those that know the user
   // For what lasts, such as a live tail: the refusal that the request would get now. Call it at least once a
   // second, because it may answer from the previous call. Any thread; does not block.

@@ -269,6 +269,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
          .address = address_,
          .last_event_id = header("Last-Event-ID"),
          .content_type = header("Content-Type"),
+         .accept_encoding = header("Accept-Encoding"),
          .realms = user_.realms,
          .lapse =
              std::bind_front(&Admission::lapse, std::make_shared<Admission>(core_->gate(), head_, user_))},

@@ -61,11 +61,11 @@ void write_cluster(MetricsWriter& writer, const VirtualCluster& cluster) {
 
 }  // namespace
 
-std::string proxy_metrics(const Proxy& proxy) {
+PackedText proxy_metrics(const Proxy& proxy) {
   MetricsWriter writer(proxy.clock().monotonic_ms());
   write_process_metrics(writer);
   for (const auto& cluster : proxy.clusters()) write_cluster(writer, *cluster);
-  return writer.text();
+  return writer.take();
 }
 
 }  // namespace barnabas::proxy

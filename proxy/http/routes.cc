@@ -13,6 +13,7 @@
 #include "services/admin/own_list.h"
 #include "services/admin/time_text.h"
 #include "services/console/routes.h"
+#include "services/metrics_response.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -255,10 +256,8 @@ http::Router make_proxy_api(Proxy& proxy, Reload reload) {
               .operation_id = "getMetrics",
               .summary = "All metrics in Prometheus' text format.",
               .handler =
-                  [&proxy](RequestPtr, Responder responder) {
-                    responder.send({.status = 200,
-                                    .body = proxy_metrics(proxy),
-                                    .content_type = std::string(MetricsWriter::kContentType)});
+                  [&proxy](const RequestPtr& request, Responder responder) {
+                    responder.send(services::metrics_response(*request, proxy_metrics(proxy)));
                   },
               .audience = http::Audience::kEverybody,  // they name rules, but nothing of the clusters
               .ignores_unknown_query = true,

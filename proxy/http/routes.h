@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/encoding/json.h"
+#include "common/monitoring/packed_text.h"
 #include "common/result.h"
 #include "network/http/router.h"
 #include "proxy/proxy.h"
@@ -21,7 +22,7 @@ using Reload = std::function<Result<std::vector<std::string>, std::string>()>;
 http::Router make_proxy_api(Proxy& proxy, Reload reload);
 
 // All metrics in Prometheus' text format.
-std::string proxy_metrics(const Proxy& proxy);
+PackedText proxy_metrics(const Proxy& proxy);
 
 // Adds the routes that a broker has below /v3 and /barnabas/v1. `cluster_id` in a path is the id of a cluster
 // or the name of a virtual cluster. If several virtual clusters have the same upstream, the id means the

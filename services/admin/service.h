@@ -11,6 +11,7 @@
 #include "client/registry/subject_rules.h"
 #include "client/sender.h"
 #include "common/monitoring/client_events.h"
+#include "common/monitoring/metrics.h"
 #include "common/monitoring/open_connection.h"
 #include "security/authorizer.h"
 #include "security/sasl/scram_keys.h"
@@ -57,7 +58,7 @@ class Node {
   // Whether the cluster is small enough to be sampled before the first request for its history.
   virtual bool is_small() const = 0;
   // In Prometheus' text format; `done` runs on any thread.
-  virtual void metrics(std::move_only_function<void(std::string)> done) const = 0;
+  virtual void metrics(MetricsLevel level, std::move_only_function<void(PackedText)> done) const = 0;
   // Null if every user may do everything.
   virtual const security::Authorizer* authorizer() const = 0;
 };

@@ -22,7 +22,9 @@ class NoCluster final : public client::Sender, public Node {
   std::vector<ClientEvent> client_events() const override { return {}; }
   std::vector<cluster::DamagedReplica> damaged_replicas() const override { return {}; }
   bool is_small() const override { return true; }
-  void metrics(std::move_only_function<void(std::string)> done) const override { done(""); }
+  void metrics(MetricsLevel, std::move_only_function<void(PackedText)> done) const override {
+    done(PackedText());
+  }
   const security::Authorizer* authorizer() const override { return nullptr; }
 };
 

@@ -8,6 +8,7 @@
 #include "services/admin/json.h"
 #include "services/admin/service.h"
 #include "services/console/routes.h"
+#include "services/metrics_response.h"
 #include "services/rights.h"
 
 namespace barnabas::services {
@@ -75,11 +76,13 @@ void get_metrics(Service& service, const RequestPtr& request, Responder responde
   if (!Rights(service.authorizer(), *request).sees(ResourceType::kCluster, kClusterResource))
     return responder.send(
         error_response(403, 40301, "A user needs Describe on the cluster for the metrics."));
-  auto send = [own = std::move(responder)](std::string text) mutable {
-    own.send({.body = std::move(text), .content_type = std::string(MetricsWriter::kContentType)});
+  const auto has_partitions = http::parse_flag(request->query_value("partitions").value_or("true"));
+  if (!has_partitions) return responder.send(error_response(400, "'partitions' must be true or false."));
+  auto send = [request, own = std::move(responder)](PackedText text) mutable {
+    own.send(metrics_response(*request, std::move(text)));
   };
-  if (!service.node) return send("");
-  service.node->metrics(std::move(send));
+  if (!service.node) return send(PackedText());
+  service.node->metrics(*has_partitions ? MetricsLevel::kPartitions : MetricsLevel::kTopics, std::move(send));
 }
 
 }  // namespace
@@ -130,14 +133,16 @@ void add_own_routes(Router& router, Service& service) {
               .handler = bind(get_status),
               .audience = Audience::kEverybody,
               .response_schema = "Status"});
-  router.add({.method = "GET",
-              .path = "/metrics",
-              .operation_id = "getMetrics",
-              .summary = "All metrics in Prometheus' text format.",
-              .handler = bind(get_metrics),
-              .audience = Audience::kMonitors,
-              .ignores_unknown_query = true,
-              .content_type = MetricsWriter::kContentType});
+  router.add(
+      {.method = "GET",
+       .path = "/metrics",
+       .operation_id = "getMetrics",
+       .summary = "All metrics in Prometheus' text format.",
+       .handler = bind(get_metrics),
+       .audience = Audience::kMonitors,
+       .query = {{"partitions", "boolean", "With false, a node leaves out the series of single partitions."}},
+       .ignores_unknown_query = true,
+       .content_type = MetricsWriter::kContentType});
 }
 
 }  // namespace barnabas::services

@@ -13,6 +13,7 @@
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 #include "services/admin/time_text.h"
+#include "services/metrics_response.h"
 
 namespace barnabas::services::operations {
 namespace {
@@ -223,7 +224,7 @@ Json get_lag_metrics(Job& job) {
             1);
     }
   }
-  return job.answer({.body = writer.text(), .content_type = std::string(MetricsWriter::kContentType)});
+  return job.answer(metrics_response(job.request, writer.take()));
 }
 
 Json member_summary(const Job& job, const GroupMember& member) {

@@ -1,0 +1,12 @@
+// Sends a scrape over HTTP.
+#pragma once
+
+#include "common/monitoring/packed_text.h"
+#include "network/http/message.h"
+
+namespace barnabas::services {
+
+// Uses gzip if the request accepts it. Streams a large body.
+http::Response metrics_response(const http::Request& request, PackedText metrics);
+
+}  // namespace barnabas::services
