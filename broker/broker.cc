@@ -12,6 +12,7 @@
 #include "broker/handlers/topics/apis.h"
 #include "broker/held_replicas.h"
 #include "broker/leader_hints.h"
+#include "broker/node_state.h"
 #include "broker/observations.h"
 #include "broker/replication/replica_comparisons.h"
 #include "broker/served_apis.h"
@@ -311,13 +312,27 @@ Result<void, std::string> Broker::start() {
   add_apis();
   const QuorumSources quorum{environment_.clock, *own_controller_, shared_.quorum_traffic,
                              remote_ ? remote_->follower() : nullptr};
-  state_metrics_ = std::make_unique<StateMetrics>(
-      environment_.metrics,
-      StateMetrics::Sources{node_id_, metadata_, quorum, logs_, partitions_, coordinators_.groups,
-                            coordinators_.transactions, fetch_sessions_, share_sessions_,
-                            coordinators_.share_partitions, coordinators_.share_states,
-                            coordinators_.persister, shared_.client_software, cleaner_.get(), *replication_,
-                            *repairs_, *comparisons_, shared_.client_metrics, own_client_});
+  state_metrics_ = std::make_unique<StateMetrics>(environment_.metrics,
+                                                  StateMetrics::Sources{node_id_,
+                                                                        metadata_,
+                                                                        quorum,
+                                                                        logs_,
+                                                                        partitions_,
+                                                                        coordinators_.groups,
+                                                                        coordinators_.transactions,
+                                                                        fetch_sessions_,
+                                                                        share_sessions_,
+                                                                        coordinators_.share_partitions,
+                                                                        coordinators_.share_states,
+                                                                        coordinators_.persister,
+                                                                        shared_.client_software,
+                                                                        cleaner_.get(),
+                                                                        *replication_,
+                                                                        *repairs_,
+                                                                        *comparisons_,
+                                                                        shared_.client_metrics,
+                                                                        own_client_,
+                                                                        *environment_.certificates});
   maintenance_ = std::make_unique<storage::LogMaintenance>(logs_, environment_.scheduler,
                                                            maintenance_intervals(*configs_.layers()));
   if (cleaner_) cleaner_->start();
@@ -594,7 +609,8 @@ void Broker::add_apis() {
       observed_readers_,
       [this] { return tiering_ ? tiering_->problems() : std::vector<StoreProblem>(); },
       [this] { return comparisons_->differences(); },
-      shared_.client_steps.get()};
+      shared_.client_steps.get(),
+      std::bind_front(add_node_state, std::cref(shared_))};
   auto& admin = keep<AdminService>(*own_controller_, metadata_, configs_, shared_.addresses, false,
                                    std::bind_front(add_observations, observed),
                                    std::bind_front(&ComparisonAnswers::answer, comparison_answers_.get()));

@@ -140,6 +140,7 @@ void add_observations(const ObservationSources& sources, const Access& access,
   if (!request.include_observations) return;
   add_observed_events(sources, access, request.steps_within_ms, response);
   add_observed_damages(sources, access, response);
+  if (sources.add_state) sources.add_state(access, response);
   if (sources.differences) add_differences(sources, access, response);
   if (sources.store_problems) add_store_problems(sources, access, response);
 }

@@ -27,6 +27,7 @@ struct ObservationSources {
   std::function<std::vector<StoreProblem>()> store_problems = {};    // may be empty
   std::function<std::vector<ReplicaDifference>()> differences = {};  // may be empty
   const ClientSteps* steps = nullptr;
+  std::function<void(const Access&, protocol::DescribeClusterResponse&)> add_state = {};  // may be empty
 };
 
 // Begins or prolongs the observation of the request's partitions, for at most an hour. If the request asks

@@ -49,6 +49,7 @@ struct NodeEnvironment {
   // Where the test controls have emptied a partition, or 0. Empty without the controls. Any thread.
   std::function<std::int64_t(const Uuid& topic_id, std::int32_t partition)> emptied_below = {};
   std::shared_ptr<storage::ObjectStore> object_store = {};  // null without tiered storage
+  std::shared_ptr<security::CertificateWatch> certificates = std::make_shared<security::CertificateWatch>();
 };
 
 struct NodeIdentity {

@@ -36,7 +36,7 @@ std::int16_t newest_version(const protocol::ApiInfo& api) {
 protocol::ApiVersionsRequest versions_request() {
   protocol::ApiVersionsRequest request;
   request.client_software_name = "barnabas";
-  request.client_software_version = BARNABAS_VERSION;
+  request.client_software_version = own_version();
   return request;
 }
 
@@ -59,6 +59,10 @@ Error encoding_failure(std::string reason) {
   if (!reason.contains("a text is longer than")) return {Error::Kind::kUnsupportedVersion, std::move(reason)};
   return {Error::Kind::kRefused, "A name or another text of the request has more than 32767 bytes.",
           ErrorCode::kInvalidRequest};
+}
+
+std::string_view own_version() {
+  return BARNABAS_VERSION;
 }
 
 }  // namespace barnabas::client

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "client/error.h"
 #include "common/bytes.h"
@@ -44,5 +45,8 @@ std::int16_t version_after_refusal(const protocol::ApiVersionsResponse& response
 // The version in which `body` answers a request of `version`. It differs only if a server refuses a version
 // of ApiVersions that it does not know: then it answers in version 0.
 std::int16_t response_version(const protocol::ApiInfo& api, std::int16_t version, ByteView body);
+
+// The version of this program, such as "1.2.3".
+std::string_view own_version();
 
 }  // namespace barnabas::client

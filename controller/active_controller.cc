@@ -141,6 +141,12 @@ void ActiveController::measure_quorum() {
                           follower_.fetched_records(),
                           std::max(last_led_ms_, follower_.current_at_ms()),
                           enrollment_.is_joining() && !core.is_voter()};
+  if (!core.is_leader()) return;
+  const std::int64_t now_ms = clock_.wall_ms();
+  for (const ReplicaProgress& voter : core.describe(now_ms).voters)
+    measurements_.quorum.silences_ms.emplace_back(voter.key.id, voter.last_fetch_ms < 0
+                                                                    ? clock_.monotonic_ms() - elected_ms_
+                                                                    : now_ms - voter.last_fetch_ms);
 }
 
 // --- the begin and the end of a leadership ---

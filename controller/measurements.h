@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "common/monitoring/metrics.h"
 #include "common/mutex.h"
@@ -21,6 +23,8 @@ struct QuorumStatus {
   std::int64_t fetched_records = 0;
   std::int64_t current_at_ms = 0;  // monotonic: when this node last had all committed records
   bool is_joining = false;         // it wants to become a voter
+  // Only on the leader: each voter, and the time since its last fetch or since the election.
+  std::vector<std::pair<std::int32_t, std::int64_t>> silences_ms = {};
 };
 
 // Written by the controller's thread, read by any thread. Times are recorded in microseconds and shown in

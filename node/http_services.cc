@@ -219,6 +219,8 @@ Result<void, std::string> HttpServices::add_certificate(http::ServerOptions& opt
     auto tls = secure_admin(parts_.configs, parts_.threads, service);
     if (!tls) return unexpected(std::move(tls.error()));
     options.tls = (*tls)->native_contexts();
+    parts_.node.parts().environment.certificates->add(concat("HTTP ", service.empty() ? "admin" : service),
+                                                      *tls);
   }
   return {};
 }

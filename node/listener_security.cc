@@ -145,6 +145,7 @@ Result<std::shared_ptr<const security::ClientSecurity>, std::string> secure_clie
     auto tls = security::RenewedTls::for_client(
         [=, &configs] { return tls_in(*configs.layers(), listener, has_passwords); });
     if (!tls) return unexpected(of_connections(listener, tls.error()));
+    client.tls = *tls;
     client.make_transport = [tls = std::move(*tls)](int socket, const std::string& host) {
       return tls->connect(socket, host);
     };
@@ -168,7 +169,12 @@ Result<std::shared_ptr<const security::ListenerLogin>, std::string> secure_liste
     const auto tls = open_tls(configs, model_of(*configs.layers(), endpoint.name),
                               security::uses_sasl(protocol), environment.scheduler, is_starting);
     if (!tls) return failure_of(endpoint, tls.error());
-    options.make_transport = (*tls)->transports();
+    // The observers of the settings outlive a removed listener, so this pointer counts its owners separately.
+    const std::shared_ptr<security::RenewedTls> used(std::make_shared<std::shared_ptr<void>>(*tls),
+                                                     tls->get());
+    options.make_transport = [used](int socket) { return used->current()->accept(socket); };
+    if (environment.certificates != nullptr)
+      environment.certificates->add(concat("listener ", endpoint.name), used);
   }
   auto login = read_login(*configs.layers(), endpoint, environment, options.max_frame_bytes);
   if (!login) return login;
@@ -232,13 +238,16 @@ Result<std::shared_ptr<security::RenewedTls>, std::string> secure_admin(broker::
 }
 
 Result<NodeSecurity, std::string> secure_connections(const broker::LiveConfigs& configs,
-                                                     const broker::ListenerSettings& listeners) {
+                                                     const broker::ListenerSettings& listeners,
+                                                     security::CertificateWatch& certificates) {
   auto brokers = secure_client(configs, listeners.inter_broker_name, listeners.inter_broker_protocol,
                                "sasl.mechanism.inter.broker.protocol");
   if (!brokers) return unexpected(std::move(brokers.error()));
   auto controllers = secure_client(configs, model_of(*configs.layers(), listeners.controller_name),
                                    listeners.controller_protocol, "sasl.mechanism.controller.protocol");
   if (!controllers) return unexpected(std::move(controllers.error()));
+  if (*brokers) certificates.add("connections to brokers", (*brokers)->tls);
+  if (*controllers) certificates.add("connections to controllers", (*controllers)->tls);
   return NodeSecurity{std::move(*brokers), std::move(*controllers)};
 }
 

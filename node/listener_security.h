@@ -43,6 +43,7 @@ struct NodeSecurity {
 };
 // How this node connects to the others.
 Result<NodeSecurity, std::string> secure_connections(const broker::LiveConfigs& configs,
-                                                     const broker::ListenerSettings& listeners);
+                                                     const broker::ListenerSettings& listeners,
+                                                     security::CertificateWatch& certificates);
 
 }  // namespace barnabas::node

@@ -104,7 +104,7 @@ Result<void, std::string> Server::join() {
   changing_ = std::make_unique<ChangingListeners>(configs_, endpoints_, listeners_, resources_,
                                                   login_environment(), connections_);
   shared_listener_ = find_shared_listener(endpoints_, *layers);
-  auto security = secure_connections(configs_, endpoints_);
+  auto security = secure_connections(configs_, endpoints_, *certificates_);
   if (!security) return unexpected(std::move(security.error()));
   Result<std::unique_ptr<storage::ObjectStore>, std::string> store;
   if (layers->flag("remote.log.storage.system.enable") && !endpoints_.broker.empty())
@@ -117,7 +117,8 @@ Result<void, std::string> Server::join() {
   node_ = std::make_unique<Node>(
       broker::NodeEnvironment{*files_, clock_, *random_, *threads_, metrics_, std::move(security->brokers),
                               std::move(security->controllers), open_files_.logs, open_files_.responses, halt,
-                              emptied_ != nullptr ? emptied_->look_up() : nullptr, std::move(*store)},
+                              emptied_ != nullptr ? emptied_->look_up() : nullptr, std::move(*store),
+                              certificates_},
       configs_, std::move(identity), endpoints_,
       NodeHooks{std::bind_front(&Server::serve_controllers, this),
                 std::bind_front(&Server::serve_probe, this), found_other_cluster_, arbiter_,
@@ -252,9 +253,12 @@ Result<void, std::string> Server::open_listener(broker::ListenerEndpoint& endpoi
 }
 
 security::LoginEnvironment Server::login_environment() {
-  return {clock_, *threads_,
+  return {clock_,
+          *threads_,
           [this](security::ScramHash hash, const std::string& user) { return scram_keys(hash, user); },
-          [this](security::ScramHash hash, const std::string& id) { return node_->token_keys(hash, id); }};
+          [this](security::ScramHash hash, const std::string& id) { return node_->token_keys(hash, id); },
+          /*only_checks=*/false,
+          certificates_.get()};
 }
 
 // As in Kafka, settings of SASL that kafka-configs has stored apply from the next start on.

@@ -107,6 +107,8 @@ class Server {
   std::unique_ptr<Random> random_;
   OptionRegistry options_;
   MetricsRegistry metrics_;
+  const std::shared_ptr<security::CertificateWatch> certificates_ =
+      std::make_shared<security::CertificateWatch>();
   broker::LiveConfigs configs_;
   const OpenFilesShares open_files_;
   std::unique_ptr<network::IoThreads> threads_;

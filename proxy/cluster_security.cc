@@ -22,7 +22,8 @@ bool asks_for_certificates(const ClusterSettings& settings) {
 
 // The certificates for clients; empty if the file has only SASL.
 Result<network::TransportFactory, std::string> read_client_tls(const ClusterSettings& settings, bool has_sasl,
-                                                               Scheduler& scheduler) {
+                                                               Scheduler& scheduler,
+                                                               security::CertificateWatch& certificates) {
   const std::string& file = settings.client_security;
   const auto read = read_server_tls(file);
   if (!read) return unexpected(read.error());
@@ -34,6 +35,7 @@ Result<network::TransportFactory, std::string> read_client_tls(const ClusterSett
   const auto tls =
       security::RenewedTls::for_server(settings.name, [file] { return read_server_tls(file); }, scheduler);
   if (!tls) return unexpected(tls.error());
+  certificates.add(concat("listener ", settings.name), *tls);
   return (*tls)->transports();
 }
 
@@ -103,18 +105,21 @@ Result<ClusterSecurity, std::string> read_security(const ClusterSettings& settin
   auto upstream = read_upstream_security(settings);
   if (!upstream) return unexpected(std::move(upstream.error()));
   security.upstream = std::move(*upstream);
+  const std::string use = concat("connections to the brokers of ", settings.name);
+  security.certificates->add(use, security.upstream->tls);
   std::shared_ptr<const Identities> identities;
   if (!settings.upstream_identities.empty()) {
     auto read = Identities::read(settings.upstream_identities);
     if (!read) return unexpected(concat("upstream_identities: ", read.error()));
     identities = std::move(*read);
+    identities->watch_certificates(use, *security.certificates);
   }
   auto rules = open_rules(settings, identities, clock, scheduler);
   if (!rules) return unexpected(concat("client_security: ", rules.error()));
   security.followed = *rules;
   const bool has_sasl = !(*rules)->current()->mechanisms.empty();
   if (!settings.client_security.empty()) {
-    auto tls = read_client_tls(settings, has_sasl, scheduler);
+    auto tls = read_client_tls(settings, has_sasl, scheduler, *security.certificates);
     if (!tls) return unexpected(concat("client_security: ", tls.error()));
     security.clients = std::move(*tls);
   }

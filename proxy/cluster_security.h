@@ -11,6 +11,7 @@
 #include "proxy/login/login_context.h"
 #include "proxy/settings.h"
 #include "security/client_security.h"
+#include "security/tls/certificate_watch.h"
 #include "security/tls/tls_settings.h"
 
 namespace barnabas::proxy {
@@ -24,6 +25,7 @@ struct ClusterSecurity {
   LoginContext login = {};
   // Follows the file client_security, even if `login` does not need it, and logs changes without effect.
   std::shared_ptr<const LoginRules> followed = {};
+  std::shared_ptr<security::CertificateWatch> certificates = std::make_shared<security::CertificateWatch>();
 };
 
 // The settings for clients follow changes of their files. The error names the setting or the file. `clock`

@@ -65,6 +65,8 @@ class Proxy {
   EndpointRules endpoint_rules() const;
   const Clock& clock() const { return clock_; }
   Scheduler& scheduler() { return threads_; }
+  // Those of the HTTP endpoint. Each cluster has its own.
+  security::CertificateWatch& certificates() const { return certificates_; }
 
  private:
   Result<ClusterPtr, std::string> open(const ClusterSettings& settings) REQUIRES(changing_);
@@ -84,6 +86,7 @@ class Proxy {
   void save_state();
 
   SystemClock clock_;
+  mutable security::CertificateWatch certificates_;
   Mutex changing_ ACQUIRED_BEFORE(mutex_);        // held by start(), reload() and stop()
   ProxySettings settings_ GUARDED_BY(changing_);  // `clusters` as in clusters_, but without derived values
   std::map<std::string, Buffer> credentials_ GUARDED_BY(changing_);  // their digests, by cluster

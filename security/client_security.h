@@ -15,6 +15,8 @@ struct Dialing;
 
 namespace barnabas::security {
 
+class RenewedTls;
+
 // The client's side of one SASL exchange. Single-threaded.
 class SaslClient {
  public:
@@ -41,6 +43,7 @@ struct ClientSecurity {
   // As in network::OutgoingOptions. TLS and logins use the server's own name, whatever address is dialed.
   std::shared_ptr<const network::Dialing> dialing = {};
   std::string greeting = {};
+  std::shared_ptr<RenewedTls> tls = {};  // that `make_transport` uses, for a CertificateWatch
 };
 
 }  // namespace barnabas::security

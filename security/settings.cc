@@ -72,6 +72,7 @@ Result<std::shared_ptr<const ClientSecurity>, std::string> read_client_security(
   if (uses_tls(protocol)) {
     auto tls = RenewedTls::for_client([settings] { return read_tls_settings(settings); });
     if (!tls) return unexpected(std::move(tls.error()));
+    security.tls = *tls;
     security.make_transport = [tls = std::move(*tls)](int socket, const std::string& host) {
       return tls->connect(socket, host);
     };

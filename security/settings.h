@@ -17,6 +17,7 @@
 #include "security/sasl/jaas.h"
 #include "security/sasl/scram.h"
 #include "security/setting_lookup.h"
+#include "security/tls/certificate_watch.h"
 
 namespace barnabas::security {
 
@@ -36,7 +37,8 @@ struct LoginEnvironment {
   Scheduler& scheduler;
   std::function<std::optional<ScramKeys>(ScramHash hash, const std::string& user)> find_scram_keys;
   std::function<std::optional<TokenKeys>(ScramHash hash, const std::string& id)> find_token_keys = {};
-  bool only_checks = false;  // the login will not be used, so no keys are fetched for it
+  bool only_checks = false;                  // the login will not be used, so no keys are fetched for it
+  CertificateWatch* certificates = nullptr;  // gets those of new listeners; may be null
 };
 
 // The contexts of a JAAS file that a listener uses; the first that exists applies.

@@ -1,7 +1,9 @@
+#include <algorithm>
 #include <string>
 
 #include "broker/metrics/writers.h"
 #include "common/strings/text.h"
+#include "coordinators/internal_topics.h"
 
 namespace barnabas::broker {
 namespace {
@@ -9,7 +11,7 @@ namespace {
 // Sums over the whole cluster.
 struct Totals {
   double active_brokers = 0, fenced_brokers = 0;
-  double offline_partitions = 0, not_preferred = 0;
+  double offline_partitions = 0, not_preferred = 0, out_of_sync = 0, thin_internal = 0;
 };
 
 // Kafka's BrokerState numbers.
@@ -22,6 +24,14 @@ double broker_state(const controller::BrokerRegistration* broker) {
 
 bool is_preferred(const controller::PartitionImage& partition) {
   return !partition.replicas.empty() && partition.leader == partition.replicas.front();
+}
+
+bool has_lagging_replica(const controller::PartitionImage& partition) {
+  return std::ranges::any_of(partition.replicas, [&](std::int32_t broker) {
+    return std::ranges::count(partition.isr, broker) +
+               std::ranges::count(partition.adding_replicas, broker) ==
+           0;
+  });
 }
 
 void write_partition(MetricsWriter& writer, const std::string& topic, std::int32_t number,
@@ -57,6 +67,10 @@ void write_topics(MetricsWriter& writer, const controller::MetadataImage& image,
       if (partition == nullptr) continue;
       totals.offline_partitions += !partition->has_leader();
       totals.not_preferred += !is_preferred(*partition);
+      totals.out_of_sync += has_lagging_replica(*partition);
+      totals.thin_internal +=
+          is_internal_topic(topic->name) &&
+          static_cast<double>(partition->replicas.size()) < std::min(totals.active_brokers, 3.0);
       write_partition(writer, topic->name, number, *partition);
     }
   });
@@ -86,6 +100,11 @@ void write_cluster_metrics(MetricsWriter& writer, const controller::MetadataImag
   }
   write_topics(writer, image, totals);
   write_controller(writer, image, totals);
+  writer.gauge("barnabas_cluster_out_of_sync_partitions",
+               "Partitions with a replica that is neither in sync nor being added.", {}, totals.out_of_sync);
+  writer.gauge("barnabas_cluster_internal_partitions_with_few_replicas",
+               "Partitions of internal topics with fewer than three replicas, although more brokers run.", {},
+               totals.thin_internal);
   writer.gauge("kafka_brokers", "Brokers that are not fenced.", {}, totals.active_brokers);
   writer.gauge("kafka_server_kafkaserver_brokerstate",
                "State of this broker: 1 starting, 3 running, 6 stopping.", {},

@@ -54,6 +54,10 @@ void write_quorum_metrics(MetricsWriter& writer, const QuorumSources& sources) {
   const controller::QuorumStatus status = quorum_status(sources);
   const bool is_active = sources.controller.is_active();
   write_raft(writer, status, measurements);
+  for (const auto& [voter, silence_ms] : status.silences_ms)
+    writer.gauge("barnabas_quorum_voter_silence_seconds",
+                 "Time since the voter last fetched from this node, which is the active controller.",
+                 {{"voter", std::to_string(voter)}}, static_cast<double>(silence_ms) / 1000);
   write_raft_channel(writer, sources.traffic);
   writer.gauge("kafka_controller_kafkacontroller_activecontrollercount",
                "1 on the node that is the active controller.", {}, is_active);

@@ -2,6 +2,7 @@
 
 #include "broker/metrics/further_names.h"
 #include "broker/metrics/writers.h"
+#include "client/versions.h"
 #include "common/monitoring/process_metrics.h"
 
 namespace barnabas::broker {
@@ -16,6 +17,7 @@ StateMetrics::StateMetrics(MetricsRegistry& registry, const Sources& sources)
 void StateMetrics::write(MetricsWriter& writer) {
   const auto image = sources_.metadata.get();
   write_cluster_metrics(writer, *image, sources_.broker_id);
+  write_move_metrics(writer, *image);
   write_quorum_metrics(writer, sources_.quorum);
   write_partition_metrics(writer, sources_.partitions, sources_.replication.proposals());
   write_follower_metrics(writer, sources_.replication.progress());
@@ -36,6 +38,8 @@ void StateMetrics::write(MetricsWriter& writer) {
   write_share_metrics(writer, sources_.share_sessions, sources_.share_partitions);
   write_share_state_metrics(writer, sources_.share_states);
   if (sources_.cleaner != nullptr) write_cleaner_metrics(writer, sources_.cleaner->status());
+  security::write_certificate_metrics(writer, sources_.certificates.terms(), sources_.quorum.clock.wall_ms());
+  write_version_metric(writer, client::own_version());
   write_process_metrics(writer);
 }
 

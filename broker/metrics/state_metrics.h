@@ -18,6 +18,7 @@
 #include "coordinators/groups/group_coordinator.h"
 #include "coordinators/share/coordinator.h"
 #include "coordinators/transactions/transaction_coordinator.h"
+#include "security/tls/certificate_watch.h"
 #include "storage/directories/log_cleaner.h"
 #include "storage/directories/log_manager.h"
 
@@ -50,6 +51,7 @@ class StateMetrics {
     const ReplicaComparisons& comparisons;
     ClientMetrics& telemetry;
     std::shared_ptr<client::Sender> brokers;
+    const security::CertificateWatch& certificates;
   };
   StateMetrics(MetricsRegistry& registry, const Sources& sources);
 

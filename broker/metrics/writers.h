@@ -25,6 +25,8 @@ class ReplicaComparisons;
 // kafka_brokers, kafka_broker_info, kafka_topic_partitions, kafka_topic_partition_{leader, replicas, ...}.
 void write_cluster_metrics(MetricsWriter& writer, const controller::MetadataImage& image,
                            std::int32_t broker_id);
+// The counts of running_moves.h.
+void write_move_metrics(MetricsWriter& writer, const controller::MetadataImage& image);
 
 // Metrics of this broker's partitions and their logs.
 // kafka_server_replicamanager_*, kafka_cluster_partition_*, kafka_log_log_* and kafka-exporter's

@@ -1,14 +1,36 @@
 #include "client/admin/health.h"
 
+#include <algorithm>
+
 #include "common/strings/text.h"
 
 namespace barnabas::client {
 
-ClusterHealth health_of(const protocol::DescribeClusterResponse& cluster, const std::vector<Topic>& topics) {
+SilentVoters silent_voters(const protocol::DescribeQuorumResponse::PartitionData& quorum) {
+  constexpr std::int64_t kMaxVoterSilenceMs = 10'000;
+  const auto& voters = quorum.current_voters;
+  const auto leader =
+      std::ranges::find(voters, quorum.leader_id, [](const auto& one) { return one.replica_id; });
+  SilentVoters silent;
+  if (leader == voters.end() || leader->last_fetch_timestamp < 0) return silent;
+  for (const auto& voter : voters) {
+    const std::int64_t silent_ms = leader->last_fetch_timestamp - voter.last_fetch_timestamp;
+    if (silent_ms >= kMaxVoterSilenceMs)
+      silent[voter.replica_id] = voter.last_fetch_timestamp < 0 ? -1 : silent_ms;
+  }
+  return silent;
+}
+
+ClusterHealth health_of(const protocol::DescribeClusterResponse& cluster, const std::vector<Topic>& topics,
+                        const SilentVoters& silent) {
   ClusterHealth health;
   for (const auto& broker : cluster.brokers) {
     health.all_nodes.insert(broker.broker_id);
     if (broker.is_fenced) health.nodes_down.insert(broker.broker_id);
+  }
+  for (const auto& [voter, silent_ms] : silent) {
+    health.all_nodes.insert(voter);
+    health.nodes_down.insert(voter);
   }
   for (const Topic& topic : topics) {
     for (const Partition& partition : topic.partitions) {

@@ -2,12 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "client/admin/topics.h"
 #include "protocol/messages/describe_cluster_response.h"
+#include "protocol/messages/describe_quorum_response.h"
 
 namespace barnabas::client {
 
@@ -17,7 +19,13 @@ struct ClusterHealth {
   std::vector<std::string> reasons;                       // none for a healthy cluster
 };
 
+// The voters that have not fetched from their leader for 10 s, with that time in milliseconds. It is -1 if
+// they have not fetched since the election.
+using SilentVoters = std::map<std::int32_t, std::int64_t>;
+SilentVoters silent_voters(const protocol::DescribeQuorumResponse::PartitionData& quorum);
+
 // `cluster` includes the fenced brokers.
-ClusterHealth health_of(const protocol::DescribeClusterResponse& cluster, const std::vector<Topic>& topics);
+ClusterHealth health_of(const protocol::DescribeClusterResponse& cluster, const std::vector<Topic>& topics,
+                        const SilentVoters& silent = {});
 
 }  // namespace barnabas::client

@@ -74,6 +74,11 @@ std::optional<DiskUse> read_disk_use() {
   return DiskUse{*read, *written};
 }
 
+void write_version_metric(MetricsWriter& writer, std::string_view version) {
+  writer.gauge("barnabas_build_info", "1 for the version of the program.",
+               {{"version", std::string(version)}}, 1);
+}
+
 void write_process_metrics(MetricsWriter& writer) {
   const ProcessUse use = read_process_use();
   const auto number = [](std::int64_t value) { return static_cast<double>(value); };

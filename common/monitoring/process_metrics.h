@@ -32,5 +32,6 @@ std::optional<DiskUse> read_disk_use();
 // process_cpu_seconds_total, process_resident_memory_bytes, process_virtual_memory_bytes, process_threads,
 // process_open_fds, process_max_fds, process_start_time_seconds.
 void write_process_metrics(MetricsWriter& writer);
+void write_version_metric(MetricsWriter& writer, std::string_view version);
 
 }  // namespace barnabas

@@ -68,6 +68,7 @@ Result<http::ServerOptions, std::string> endpoint_options(Proxy& proxy, const Pr
       proxy.scheduler());
   if (!tls) return unexpected(concat("admin_security: ", tls.error()));
   options.tls = (*tls)->native_contexts();
+  proxy.certificates().add("HTTP admin", *tls);
   return options;
 }
 

@@ -1,4 +1,5 @@
 #include "common/monitoring/metrics.h"
+#include "client/versions.h"
 #include "common/monitoring/process_metrics.h"
 #include "protocol/api_list.h"
 #include "proxy/http/routes.h"
@@ -64,7 +65,13 @@ void write_cluster(MetricsWriter& writer, const VirtualCluster& cluster) {
 PackedText proxy_metrics(const Proxy& proxy) {
   MetricsWriter writer(proxy.clock().monotonic_ms());
   write_process_metrics(writer);
-  for (const auto& cluster : proxy.clusters()) write_cluster(writer, *cluster);
+  write_version_metric(writer, client::own_version());
+  security::CertificateTerms terms = proxy.certificates().terms();
+  for (const auto& cluster : proxy.clusters()) {
+    write_cluster(writer, *cluster);
+    for (auto& term : cluster->security().certificates->terms()) terms.push_back(std::move(term));
+  }
+  security::write_certificate_metrics(writer, terms, proxy.clock().wall_ms());
   return writer.take();
 }
 

@@ -118,7 +118,8 @@ class ProxyResources {
       latest.push_back(same != before.end()
                            ? *same
                            : std::make_shared<ServedCluster>(*threads_, workers_, cluster,
-                                                             std::bind_front(&ProxyResources::list, this)));
+                                                             std::bind_front(&ProxyResources::list, this),
+                                                             proxy_.certificates()));
     }
     const MutexLock lock(mutex_);
     return clusters_ = std::move(latest);

@@ -21,9 +21,11 @@ std::shared_ptr<client::RegistryClient> registry_at(const std::string& urls) {
 }  // namespace
 
 ServedCluster::ServedCluster(network::IoThreads& threads, services::Workers& workers,
-                             std::shared_ptr<VirtualCluster> cluster, ListClusters clusters)
+                             std::shared_ptr<VirtualCluster> cluster, ListClusters clusters,
+                             const security::CertificateWatch& endpoint_certificates)
     : threads_(threads),
       workers_(workers),
+      endpoint_certificates_(endpoint_certificates),
       cluster_(std::move(cluster)),
       client_(open_client(cluster_->security().upstream)),
       schemas_(registry_at(filters_->settings().schema_registry)),
@@ -77,6 +79,9 @@ std::shared_ptr<services::Service> ServedCluster::service_for(const http::Reques
   if (services_.size() == kMaxCallers) services_.erase(services_.begin());
   const auto sender = is_filtered ? filtered(upstream, who) : upstream;
   VirtualCluster& cluster = *cluster_;
+  // The subjects can name the users of other tenants.
+  std::vector<const security::CertificateWatch*> certificates;
+  if (request.user.empty()) certificates = {&endpoint_certificates_, cluster.security().certificates.get()};
   return services_[caller] = std::make_shared<services::Service>(services::ServiceParts{
              .sender = sender,
              .unfiltered = client_.get(),
@@ -88,6 +93,7 @@ std::shared_ptr<services::Service> ServedCluster::service_for(const http::Reques
              .clusters = std::bind_front(list_clusters_, request.realms),
              .schemas = schemas_,
              .allows_subjects = subject_rights(filters_->settings(), who, sender),
+             .certificates = std::move(certificates),
              .is_replaced = [&cluster,
                              own = filters_] { return cluster.is_stopped() || cluster.filters() != own; },
              .client_steps = std::bind_front(visible_steps, filters_, who)});

@@ -23,7 +23,8 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
   using ListClusters = std::function<services::Outcome<std::vector<services::ClusterInfo>>(
       const std::vector<std::string>& names)>;
   ServedCluster(network::IoThreads& threads, services::Workers& workers,
-                std::shared_ptr<VirtualCluster> cluster, ListClusters clusters);
+                std::shared_ptr<VirtualCluster> cluster, ListClusters clusters,
+                const security::CertificateWatch& endpoint_certificates);
 
   const std::string& name() const { return cluster_->settings().name; }
   // Whether it has the current rules of this cluster.
@@ -53,6 +54,7 @@ class ServedCluster : public std::enable_shared_from_this<ServedCluster> {
 
   network::IoThreads& threads_;
   services::Workers& workers_;
+  const security::CertificateWatch& endpoint_certificates_;
   const std::shared_ptr<VirtualCluster> cluster_;
   const std::shared_ptr<FilterChain> filters_ = cluster_->filters();
   const std::shared_ptr<client::Cluster> client_;  // with the proxy's own login

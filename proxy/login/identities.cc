@@ -51,6 +51,11 @@ std::shared_ptr<const UpstreamCredentials> Identities::find(std::string_view pri
   return found == entries_.end() ? nullptr : found->credentials;
 }
 
+void Identities::watch_certificates(const std::string& use, security::CertificateWatch& watch) const {
+  for (const Entry& entry : entries_)
+    if (entry.credentials->security) watch.add(use, entry.credentials->security->tls);
+}
+
 ListenerLoginPtr only_known(const ListenerLoginPtr& rules, std::shared_ptr<const Identities> identities) {
   security::ListenerLogin known = *rules;
   for (security::OfferedMechanism& mechanism : known.mechanisms) {

@@ -9,6 +9,7 @@
 #include "proxy/login/identity_rule.h"
 #include "proxy/login/login_context.h"
 #include "proxy/login/login_rules.h"
+#include "security/tls/certificate_watch.h"
 
 namespace barnabas::proxy {
 
@@ -20,6 +21,7 @@ class Identities {
 
   // By the first rule that applies; null without one.
   std::shared_ptr<const UpstreamCredentials> find(std::string_view principal) const;
+  void watch_certificates(const std::string& use, security::CertificateWatch& watch) const;
 
  private:
   struct Entry {

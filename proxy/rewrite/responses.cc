@@ -111,6 +111,11 @@ Rewritten rewrite_response(ApiKey key, std::int16_t version, ByteView frame, con
             response.observations_error = -1;
             response.events.clear();
             response.damages.clear();
+            response.software_version.clear();
+            response.certificates.clear();
+            response.full_directories.clear();
+            response.moves.clear();
+            response.needlessly_throttled.clear();
             response.differences.clear();
             response.store_problems.clear();
             response.led_partitions.clear();

@@ -101,6 +101,11 @@ network::TransportFactory RenewedTls::transports() {
 }
 
 std::unique_ptr<network::Transport> RenewedTls::connect(int socket, const std::string& host) {
+  return for_next_connection()->connect(socket, host);
+}
+
+std::shared_ptr<const TlsContext> RenewedTls::for_next_connection() {
+  if (scheduler_ != nullptr) return current();
   const auto now = std::chrono::steady_clock::now();
   bool is_due = false;
   {
@@ -109,7 +114,7 @@ std::unique_ptr<network::Transport> RenewedTls::connect(int socket, const std::s
     if (is_due) next_look_ = now + kBetweenLooksOfClients;
   }
   if (is_due) look();
-  return current()->connect(socket, host);
+  return current();
 }
 
 // A program that replaces a certificate may write the key and the chain one after the other. Between the two

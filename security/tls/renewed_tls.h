@@ -28,6 +28,8 @@ class RenewedTls : public std::enable_shared_from_this<RenewedTls> {
   RenewedTls(std::string owner, ReadSettings settings, Scheduler* scheduler);
 
   std::shared_ptr<const TlsContext> current() const;
+  // The same, but a client first looks for changes, as in connect().
+  std::shared_ptr<const TlsContext> for_next_connection();
   // Why these settings cannot replace those in use; empty if they can. Reads the files that they name.
   std::string objection(const Result<TlsSettings, std::string>& wanted) const;
 

@@ -110,6 +110,7 @@ Result<std::shared_ptr<const TlsContext>, std::string> TlsContext::for_server(co
   if (settings.uses_kernel) SSL_CTX_set_options(context, SSL_OP_ENABLE_KTLS);
   SSL_CTX_set_client_hello_cb(context, TlsTransport::note_server_name, nullptr);
   SSL_CTX_set_session_id_context(context, as_bytes(kSessionContext).data(), kSessionContext.size());
+  (*made)->terms_ = certificate_terms(*context, settings.trusted.is_set());
   return std::move(*made);
 }
 
@@ -121,6 +122,7 @@ Result<std::shared_ptr<const TlsContext>, std::string> TlsContext::for_client(co
     return unexpected(std::move(wrong));
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, TlsTransport::check_certificate);
   (*made)->checks_host_ = settings.checks_host;
+  (*made)->terms_ = certificate_terms(*context, settings.trusted.is_set());
   return std::move(*made);
 }
 

@@ -7,6 +7,7 @@
 
 #include "common/result.h"
 #include "network/transport.h"
+#include "security/tls/certificate_watch.h"
 #include "security/tls/openssl.h"
 #include "security/tls/tls_settings.h"
 
@@ -26,6 +27,8 @@ class TlsContext {
 
   // Sentences about certificates and settings that work, but should be replaced.
   const std::vector<std::string>& weaknesses() const { return weaknesses_; }
+  // Without the system's authorities.
+  const CertificateTerms& terms() const { return terms_; }
 
   // For libraries that use OpenSSL themselves.
   SSL_CTX* native() const { return context_.get(); }
@@ -46,6 +49,7 @@ class TlsContext {
   ContextPtr context_;
   bool checks_host_ = false;
   std::vector<std::string> weaknesses_;
+  CertificateTerms terms_;
 };
 
 }  // namespace barnabas::security

@@ -436,10 +436,14 @@ constexpr SchemaRow kSchemas[] = {
      "topic_name:string!? group_id:string!? transactional_id:string!? broker_id:integer!? "
      "consequences:Consequence[]! omitted_consequence_count:integer!"},
     {"FailedCheck", "What the doctor could not check.", "subject:string! reason:string!"},
+    {"UsedCertificate", "A certificate in use. Its role is own, issuer or trusted.",
+     "use:string! role:string! subject:string! end_ms:int64!"},
+    {"ExaminedNode", "A node that has answered the doctor.",
+     "node_id:integer! version:string!? certificates:UsedCertificate[]!"},
     {"Findings",
      "Problems, errors first. node_id has answered; observing_node_ids have told about their clients.",
      "node_id:integer!? observing_node_ids:integer[]! observed_seconds:integer! omitted_count:integer! "
-     "unchecked:FailedCheck[]! data:Finding[]!",
+     "nodes:ExaminedNode[]! unchecked:FailedCheck[]! data:Finding[]!",
      true},
     {"TimelineLine", "An event with its repeats. time_ms is its place: first_ms or last_ms.",
      "time_ms:int64! first_ms:int64! last_ms:int64! count:int64! client_id:string!? host:string!? "

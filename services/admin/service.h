@@ -15,6 +15,7 @@
 #include "common/monitoring/open_connection.h"
 #include "security/authorizer.h"
 #include "security/sasl/scram_keys.h"
+#include "security/tls/certificate_watch.h"
 #include "services/admin/cluster/cluster.h"
 #include "services/admin/cluster/damaged_replica.h"
 #include "services/admin/cluster/producer.h"
@@ -79,6 +80,7 @@ struct ServiceParts {
   client::ProducerOptions producing = {};                     // as for make_producer()
   // Only in a proxy, whose filters do not see subjects: whether they allow this for the topic. Blocks.
   std::function<bool(security::Operation, std::string_view topic)> allows_subjects = {};
+  std::vector<const security::CertificateWatch*> certificates = {};  // only in a proxy: its own
   // Only in a proxy: whether a reload has ended this virtual cluster.
   std::function<bool()> is_replaced = {};
   std::string registry_topic = {};  // only in a node: that of its own schema registry

@@ -11,6 +11,7 @@
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/routes/operations/transactions.h"
 #include "services/doctor/rules.h"
+#include "services/doctor/upkeep_rules.h"
 
 namespace barnabas::services::doctor {
 namespace {
@@ -34,11 +35,15 @@ std::map<std::string, std::int64_t> setting_of(Job& job, const std::vector<Confi
   return values;
 }
 
-// Only in a node. Without a quorum the request gets no response, and elsewhere would block a connection.
+// Without a quorum the request gets no response, and outside a node it would block a connection.
 Findings check_controllers(Job& job, const Examination& known) {
   const Node* node = job.service.node.get();
-  if (node == nullptr) return {};
-  if (std::string trouble = node->trouble(); !trouble.empty())
+  const auto& nodes = known.observed.nodes;
+  const bool has_quorum = !nodes.empty() && std::ranges::all_of(nodes, [](const auto& one) {
+    return one.second.knows_controller;
+  });
+  if (node == nullptr && !has_quorum) return {};
+  if (std::string trouble = node != nullptr ? node->trouble() : ""; !trouble.empty())
     return {{.check = "unready-node",
              .is_error = true,
              .summary = concat("Node ", node->id(), " is not ready."),
@@ -48,9 +53,7 @@ Findings check_controllers(Job& job, const Examination& known) {
   const auto quorum =
       cluster::quorum_of(job.requester.within(std::chrono::seconds(1)).call(client::describe_quorum()));
   if (!quorum) return {};  // during an election
-  std::set<std::int32_t> brokers = ids_of(known.running);
-  brokers.merge(ids_of(known.dead));
-  return dead_controllers(*quorum, brokers);
+  return dead_controllers(*quorum, ids_of(known.dead), ids_of(known.running));
 }
 
 Findings check_brokers(Job&, const Examination& known) {
@@ -124,8 +127,24 @@ Findings check_damage(Job& job, const Examination& known) {
 Findings check_disks(Job& job, const Examination& known) {
   Findings findings;
   auto samples = known.trends.disks;
-  for (const auto& [name, use] : job.call(cluster::disk_uses))
-    add(findings, filling_disk(name, use, samples[name]));
+  for (const auto& [name, use] : job.call(cluster::disk_uses)) {
+    const auto node = known.observed.nodes.find(name.first);
+    const bool is_full = node != known.observed.nodes.end() &&
+                         std::ranges::count(node->second.full_directories, name.second) > 0;
+    add(findings, filling_disk(name, use, samples[name], is_full));
+  }
+  return findings;
+}
+
+Findings check_upkeep(Job& job, const Examination& known) {
+  std::map<std::string, security::CertificateTerms> certificates;
+  for (const auto& [id, node] : known.observed.nodes) certificates[concat("node ", id)] = node.certificates;
+  for (const security::CertificateWatch* watch : job.service.certificates)
+    for (auto& term : watch->terms()) certificates["the proxy"].push_back(std::move(term));
+  Findings findings = expiring_certificates(certificates, known.now_ms);
+  add(findings, mixed_versions(known.observed, ids_of(known.running)));
+  add(findings, moves_and_throttles(known.observed, known.topics));
+  add(findings, thin_internal_topics(known.topics, std::ssize(known.running)));
   return findings;
 }
 
@@ -218,7 +237,8 @@ constexpr Check kChecks[] = {{"brokers", check_brokers},       {"controllers", c
                              {"damaged files", check_damage},  {"replicas", check_replicas},
                              {"clients", check_clients},       {"disks", check_disks},
                              {"groups", check_groups},         {"transactions", check_transactions},
-                             {"partitions", check_partitions}, {"names", check_names}};
+                             {"partitions", check_partitions}, {"names", check_names},
+                             {"upkeep", check_upkeep}};
 
 // Brokers before Kafka 4.0 do not list the fenced ones, but the topics name those that have replicas.
 void find_dead_brokers(Job& job, Examination& known) {
@@ -248,6 +268,11 @@ Examination begin_examination(Job& job, std::int64_t patience_ms) {
   known.now_ms = SystemClock().wall_ms();
   known.observed = cluster::collect_observations(job.service, job.requester.within(kCheckTimeout), asked,
                                                  cluster::doubtful_partitions(*known.trends.progress));
+  for (Topic& topic : known.topics)
+    for (Partition& partition : topic.partitions)
+      if (const auto move = known.observed.moves.find({topic.name, partition.index});
+          move != known.observed.moves.end())
+        partition.adding_replicas = move->second;
   return known;
 }
 

@@ -167,6 +167,12 @@ Finding fenced_producer(const ClientEvent& event, std::span<const ClientEvent> e
                                ", and refused its producer afterwards."),
             .cure = "Let the producer commit sooner, or raise its transaction.timeout.ms.",
             .transactional_id = event.subject};
+  // A recovery, such as Flink's, fences each id once. Two running producers fence each other again and again.
+  const bool goes_on = std::ranges::any_of(events, [&](const ClientEvent& other) {
+    return other.kind == event.kind && other.subject == event.subject && other.count >= 5 &&
+           other.time_ms - other.first_ms >= kMinuteMs &&
+           event.time_ms - other.time_ms <= ClientEvents::kRecentMs;
+  });
   return {.check = "fenced-producer",
           .summary = concat("Two producers use the transactional id ", event.subject, "."),
           .evidence =
@@ -174,7 +180,8 @@ Finding fenced_producer(const ClientEvent& event, std::span<const ClientEvent> e
           .cure =
               "Give each producer that runs at the same time its own transactional.id. Nothing is wrong if "
               "the newer one replaces the older one, or if an administrator has aborted the transaction.",
-          .transactional_id = event.subject};
+          .transactional_id = event.subject,
+          .is_note = !goes_on};
 }
 
 bool is_cured(const ClientEvent& event, const std::map<std::string, std::int64_t>& size_limits) {
@@ -250,7 +257,8 @@ Findings refused_clients(std::span<const ClientEvent> events,
     auto finding = finding_of_mistake(*mistake.last, events);
     if (!finding || is_cured(*mistake.last, size_limits)) continue;
     const std::int64_t age_ms = now_ms - mistake.last->time_ms;
-    finding->is_error = age_ms < kMinuteMs && mistake.last->kind != Kind::kUnexpectedHttp;
+    finding->is_error =
+        !finding->is_note && age_ms < kMinuteMs && mistake.last->kind != Kind::kUnexpectedHttp;
     finding->evidence +=
         concat(" This happened ", mistake.count == 1 ? "once" : counted(mistake.count, "time"),
                mistake.clients.size() > 1 ? concat(" to ", mistake.clients.size(), " clients") : "",

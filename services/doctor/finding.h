@@ -26,7 +26,7 @@ struct Finding {
   std::optional<std::int32_t> broker_id = {};
   std::vector<Cause> causes = {};  // that would explain it, the most likely first
   bool needs_cause = false;        // without one of them, it is no problem
-  bool is_note = false;            // healthy applications can cause it, too
+  bool is_note = false;            // healthy applications or clusters can cause it, too
 };
 using Findings = std::vector<Finding>;
 

@@ -54,6 +54,22 @@ Json unasked_brokers(const Examination& known) {
   return unchecked;
 }
 
+Json observed_nodes_json(const Examination& known) {
+  Json nodes = Json::array();
+  for (const auto& [id, node] : known.observed.nodes) {
+    Json certificates = Json::array();
+    for (const security::CertificateTerm& term : node.certificates)
+      certificates.push_back({{"use", term.use},
+                              {"role", term.role_name()},
+                              {"subject", term.subject},
+                              {"end_ms", term.end_ms}});
+    nodes.push_back({{"node_id", id},
+                     {"version", node.version.empty() ? Json() : Json(node.version)},
+                     {"certificates", std::move(certificates)}});
+  }
+  return nodes;
+}
+
 Json examine(Job& job) {
   const auto text = job.request.query_value("patience_seconds");
   const std::int64_t seconds = text ? parse_number<std::int64_t>(*text).value_or(0) : kPatienceSeconds;
@@ -83,6 +99,7 @@ Json examine(Job& job) {
   for (const std::int32_t broker : known.observed.brokers) observers.push_back(broker);
   return {{"node_id", job.service.node != nullptr ? Json(job.service.node->id()) : Json()},
           {"observing_node_ids", std::move(observers)},
+          {"nodes", observed_nodes_json(known)},
           {"observed_seconds", (known.trends.last_ms - known.trends.first_ms) / 1000},
           {"omitted_count", omitted},
           {"unchecked", std::move(unchecked)},

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "client/admin/health.h"
 #include "common/encoding/text_encoding.h"
 #include "common/strings/text.h"
 #include "services/doctor/wording.h"
@@ -46,39 +47,41 @@ Finding dead_broker(std::int32_t broker_id, const std::optional<client::Address>
   for (const Topic& topic : topics)
     for (const Partition& partition : topic.partitions)
       replicas += std::ranges::count(partition.replicas, broker_id);
-  return {.check = "dead-broker",
-          .summary = concat("Broker ", broker_id, " is down."),
-          .evidence = concat(
-              address ? concat("It is registered at ", address->host, ":", address->port,
-                               ", but the controller has fenced it.")
-                      : "The cluster does not list it, so it does not run or lacks the doctor's listener.",
-              " It has ", counted(replicas, "replica"), "."),
-          .cure =
-              "Start the broker. If it runs, read its log: it may still be starting, or not reach the "
-              "controller. To remove it for good, reassign its replicas and run kafka-cluster unregister.",
-          .broker_id = broker_id};
+  return {
+      .check = "dead-broker",
+      .summary = concat("Broker ", broker_id, " is down."),
+      .evidence =
+          concat(address ? concat("It is registered at ", address->host, ":", address->port,
+                                  ", but the controller has fenced it.")
+                         : "The cluster does not list it, so it does not run or lacks the doctor's listener.",
+                 " It has ", counted(replicas, "replica"), "."),
+      .cure = concat("Start the broker. If it runs, read its log: it may still be starting, or not reach the "
+                     "controller. To remove it for good, run: barnabas nodes remove ",
+                     broker_id),
+      .broker_id = broker_id};
 }
 
 Findings dead_controllers(const protocol::DescribeQuorumResponse::PartitionData& quorum,
-                          const std::set<std::int32_t>& brokers) {
-  constexpr std::int64_t kSilenceMs = 10'000;
-  const auto& voters = quorum.current_voters;
-  const auto leader =
-      std::ranges::find(voters, quorum.leader_id, [](const auto& one) { return one.replica_id; });
+                          const std::set<std::int32_t>& dead, const std::set<std::int32_t>& running) {
+  const std::size_t voters = quorum.current_voters.size();
   Findings findings;
-  for (const auto& voter : voters) {
-    if (leader == voters.end() || voter.replica_id == quorum.leader_id || brokers.contains(voter.replica_id))
-      continue;
-    const std::int64_t silent_ms = leader->last_fetch_timestamp - voter.last_fetch_timestamp;
-    if (leader->last_fetch_timestamp < 0 || silent_ms < kSilenceMs) continue;
-    findings.push_back({.check = "dead-controller",
-                        .summary = concat("Controller ", voter.replica_id, " is down."),
-                        .evidence = concat("It has not fetched from the active controller ",
-                                           voter.last_fetch_timestamp < 0 ? "since the last election"
-                                                                          : "for " + duration_text(silent_ms),
-                                           "."),
-                        .cure = concat("Start the controller, or read its log. The cluster needs ",
-                                       voters.size() / 2 + 1, " of its ", voters.size(), " controllers.")});
+  for (const auto& [voter, silent_ms] : client::silent_voters(quorum)) {
+    if (dead.contains(voter)) continue;
+    const bool runs = running.contains(voter);
+    findings.push_back(
+        {.check = "dead-controller",
+         .summary =
+             concat("Controller ", voter, runs ? " does not vote, although its broker runs." : " is down."),
+         .evidence =
+             concat("It has not fetched from the active controller ",
+                    silent_ms < 0 ? "since the last election" : "for " + duration_text(silent_ms), "."),
+         .cure = concat("The cluster needs ", voters / 2 + 1, " of its ", voters, " controllers. ",
+                        runs ? "Read the node's log."
+                             : concat("Start the controller, or read its log. To remove it for good, run: "
+                                      "barnabas nodes remove ",
+                                      voter)),
+         .causes = {{.check = "unreached-address", .broker_id = voter}},
+         .is_note = runs});
   }
   return findings;
 }
@@ -133,7 +136,7 @@ Finding hot_partition(const Topic& topic, const cluster::Skew& skew, std::int64_
   if (most == counts.end()) return finding;
   const auto& [key, count] = *most;
   const bool is_shown = key && key->size() <= kKeyBytesShown && is_utf8(*key);
-  finding.evidence += concat(" Of its last ", keys.size(), " records, ", count, " have ",
+  finding.evidence += concat(kBeforeKeys, keys.size(), " records, ", count, " have ",
                              is_shown ? concat("the key \"", *key, "\"")
                              : key    ? "the same key"
                                       : "no key",
@@ -152,7 +155,10 @@ std::optional<Finding> missing_replicas(const Topic& topic, std::int32_t min_in_
     // A small cluster gives its internal topics fewer replicas on purpose.
     if (replicas < min_in_sync && !topic.internal && topic.name != "__remote_log_metadata")
       too_few.push_back(&partition);
-    if (in_sync < replicas && partition.adding_replicas.empty()) behind.push_back(&partition);
+    const auto copying = std::ranges::count_if(partition.adding_replicas, [&](std::int32_t broker) {
+      return std::ranges::count(partition.isr, broker) == 0;
+    });
+    if (in_sync + copying < replicas) behind.push_back(&partition);
   }
   const auto finding = [&](const auto& partitions, bool is_error, std::string_view summary,
                            std::string cure) {
@@ -277,7 +283,8 @@ Finding offline_replicas(const std::string& topic, std::span<const std::int32_t>
 }
 
 std::optional<Finding> filling_disk(const cluster::DiskName& name, const cluster::DiskUse& now,
-                                    const std::deque<std::pair<std::int64_t, cluster::DiskUse>>& earlier) {
+                                    const std::deque<std::pair<std::int64_t, cluster::DiskUse>>& earlier,
+                                    bool refuses_records) {
   constexpr std::size_t kMinSamples = 7;
   // Bytes in a second, in the slower half of the samples, so that a burst does not count. Space that other
   // programs take does not count either.
@@ -291,13 +298,17 @@ std::optional<Finding> filling_disk(const cluster::DiskName& name, const cluster
     const auto& middle = earlier[earlier.size() / 2];
     rate = std::min(between(earlier.front(), middle), between(middle, earlier.back()));
   }
-  const bool is_low = now.usable_bytes < std::min(now.total_bytes / 20, 1024 * kMiB);
-  const bool is_filling = rate > 0 && now.usable_bytes / rate < 3600;
+  const bool is_full = refuses_records || (now.usable_bytes == 0 && now.total_bytes > 0);
+  const bool is_low = is_full || now.usable_bytes < std::min(now.total_bytes / 20, 1024 * kMiB);
+  const bool is_filling = !is_full && rate > 0 && now.usable_bytes / rate < 3600;
   if (!is_low && !is_filling) return std::nullopt;
   return Finding{
       .check = "filling-disk",
       .is_error = is_low,
-      .summary = concat("A disk of broker ", name.first, is_low ? " is almost full." : " is filling up."),
+      .summary = concat("A disk of broker ", name.first,
+                        is_full  ? " is full."
+                        : is_low ? " is almost full."
+                                 : " is filling up."),
       .evidence =
           concat(name.second, " has ", size_text(now.usable_bytes), " free of ", size_text(now.total_bytes),
                  ", and ", size_text(now.log_bytes), " of logs.",
@@ -306,7 +317,7 @@ std::optional<Finding> filling_disk(const cluster::DiskName& name, const cluster
                             : ""),
       .cure =
           "Lower retention.ms or set retention.bytes for the largest topics, delete unused ones, or add "
-          "space.",
+          "space. If other brokers have room, run: barnabas nodes rebalance",
       .broker_id = name.first};
 }
 

@@ -23,9 +23,9 @@ namespace barnabas::services::doctor {
 // `address`: none if the cluster does not list its fenced brokers.
 Finding dead_broker(std::int32_t broker_id, const std::optional<client::Address>& address,
                     std::span<const Topic> topics);
-// The voters that do not follow their leader, except those among `brokers`.
+// The voters that do not follow their leader, except the `dead` brokers, which have their own finding.
 Findings dead_controllers(const protocol::DescribeQuorumResponse::PartitionData& quorum,
-                          const std::set<std::int32_t>& brokers);
+                          const std::set<std::int32_t>& dead, const std::set<std::int32_t>& running = {});
 // The running brokers that explain the findings of several topics.
 Findings ailing_brokers(const Findings& of_topics);
 
@@ -48,7 +48,8 @@ Finding offline_replicas(const std::string& topic, std::span<const std::int32_t>
 
 // `earlier`: the samples of this disk, the oldest first.
 std::optional<Finding> filling_disk(const cluster::DiskName& name, const cluster::DiskUse& now,
-                                    const std::deque<std::pair<std::int64_t, cluster::DiskUse>>& earlier);
+                                    const std::deque<std::pair<std::int64_t, cluster::DiskUse>>& earlier,
+                                    bool refuses_records = false);
 
 struct OpenTransaction {
   std::int64_t producer_id = -1;

@@ -12,6 +12,8 @@ std::string counted(std::int64_t count, std::string_view noun) {
 
 std::string duration_text(std::int64_t ms) {
   if (ms < 2 * kMinuteMs) return counted(std::max<std::int64_t>(ms / 1000, 1), "second");
+  constexpr std::int64_t kWholeDayMs = kMinuteMs * 60 * 24;
+  if (ms >= 2 * kWholeDayMs) return counted(ms / kWholeDayMs, "day");
   return ms < 120 * kMinuteMs ? counted(ms / kMinuteMs, "minute") : counted(ms / (60 * kMinuteMs), "hour");
 }
 

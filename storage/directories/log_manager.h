@@ -104,6 +104,7 @@ class LogManager {
   // The directory id from its meta.properties; known after open_directories().
   Uuid metadata_directory_id() const;
 
+  IoResult<DiskSpace> disk_space(const std::string& directory) const { return files_.disk_space(directory); }
   // See ReservedFileSystem::make_room.
   void make_room(const std::string& directory) const { files_.make_room(directory); }
 

@@ -148,6 +148,7 @@ def test_a_replica_under_repair_is_offline_for_the_others(tmp_path, stack):
     for words in (["--url", endpoint(follower)], ["--url", endpoint(leader)],
                   ["--bootstrap-server", leader.address, "--watch", 1]):
         code, findings = doctor(*words)
+        assert findings.pop("leftover-throttle")["severity"] == "NOTE"
         assert (code, list(findings), findings["damaged-replica"]["broker_id"]) == (1, ["damaged-replica"], 3)
         assert [one["check"] for one in findings["damaged-replica"]["consequences"]] == ["missing-replicas"]
     # A proxy passes on only the metadata.

@@ -6,7 +6,8 @@ import pytest
 
 from guards.stage import Guard, errors
 from harness import calls
-from harness.broker import ROOT, Broker
+from harness.broker import ROOT, Broker, write_properties
+from harness.certificates import Certificates
 from harness.layouts import TOKEN
 from harness.nodes import new_nodes, start_all
 from harness.waiting import eventually, wait
@@ -78,6 +79,8 @@ def provoke_metrics(node, client, proxy):
 def test_the_reference_has_the_metrics(tmp_path, stack, compare):
     (tmp_path / "store").mkdir()
     nodes = new_nodes([Broker] * 3, tmp_path, {**SETTINGS, "barnabas.remote.url": f"file://{tmp_path}/store"})
+    tls = Certificates(tmp_path / "tls", 0).settings()
+    nodes[0].change({**tls, "barnabas.metrics.listeners": "https://127.0.0.1:0"})
     for node in nodes:
         stack.callback(node.kill)
     start_all(nodes)
@@ -86,7 +89,8 @@ def test_the_reference_has_the_metrics(tmp_path, stack, compare):
     switching = Guard(tmp_path / "switching", nodes[0].address,
                       f"targets: [new {other}]\naccess: [deny topic=forbidden]",
                       f"state_file: {tmp_path}/state")
-    comparing = Guard(tmp_path / "comparing", nodes[0].address, f"compare_with: {other}")
+    comparing = Guard(tmp_path / "comparing", nodes[0].address,
+                      f"compare_with: {other}\nclient_security: {write_properties(tmp_path / 'own', tls)}")
     proxies = [stack.enter_context(proxy) for proxy in (switching, comparing)]
     provoke_metrics(nodes[0], stack.enter_context(Connection(nodes[0].address)), switching)
     wanted, of_nodes, of_proxies, lag = declared(), {}, {}, {}

@@ -22,7 +22,15 @@ Json list_redpanda_brokers(Job& job) {
 
 Json get_health_overview(Job& job) {
   const auto cluster = job.ask(client::describe_cluster({.with_fenced = true}));
-  client::ClusterHealth health = client::health_of(cluster, job.ask(client::find_topics(std::nullopt)));
+  const auto topics = job.ask(client::find_topics(std::nullopt));
+  const auto described = job.requester.within(std::chrono::seconds(2)).call(client::describe_quorum());
+  const auto quorum = cluster::quorum_of(described);
+  client::ClusterHealth health =
+      client::health_of(cluster, topics, quorum ? client::silent_voters(*quorum) : client::SilentVoters());
+  // A controller that does not know the request, or forbids it, is still there.
+  if (!quorum && (described || described.error().kind == client::Error::Kind::kTimedOut ||
+                  described.error().code == ErrorCode::kNotLeaderOrFollower))
+    health.reasons.emplace_back("no_elected_controller");
   const std::size_t leaderless = health.leaderless.size(), under_replicated = health.under_replicated.size();
   for (auto* names : {&health.leaderless, &health.under_replicated})
     std::erase_if(*names, [&](const std::string& name) {

@@ -15,6 +15,18 @@ client::ClusterQuestion observing(const ServiceParts& service, std::vector<Topic
   return {.to_observe = std::move(partitions), .observe_ms = static_cast<std::int32_t>(duration_ms)};
 }
 
+void add_observed_node(Observations& all, std::int32_t broker,
+                       const protocol::DescribeClusterResponse& response) {
+  ObservedNode& node = all.nodes[broker];
+  node = {response.software_version, response.knows_controller, response.full_directories};
+  for (const auto& one : response.certificates)
+    node.certificates.push_back({one.use, static_cast<security::CertificateTerm::Role>(one.role), one.subject,
+                                 std::max<std::int64_t>(one.start_ms, 0),
+                                 std::max<std::int64_t>(one.end_ms, 0)});
+  for (const auto& one : response.moves) all.moves[{one.topic, one.partition}] = one.adding_replicas;
+  all.needlessly_throttled.insert(response.needlessly_throttled.begin(), response.needlessly_throttled.end());
+}
+
 void add_response(Observations& all, std::int32_t broker, protocol::DescribeClusterResponse&& response,
                   std::int64_t now_ms) {
   const auto time_of = [now_ms](std::int64_t age_ms) {
@@ -23,6 +35,7 @@ void add_response(Observations& all, std::int32_t broker, protocol::DescribeClus
   const auto time_or_never = [&](std::int64_t age_ms) { return age_ms < 0 ? 0 : time_of(age_ms); };
   const auto known = [](std::int64_t offset) { return offset < 0 ? std::nullopt : std::optional(offset); };
   all.brokers.insert(broker);
+  add_observed_node(all, broker, response);
   for (auto& one : response.events) {
     ClientEvent event{static_cast<ClientEvent::Kind>(one.kind),
                       time_of(one.age_ms),

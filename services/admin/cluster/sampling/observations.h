@@ -46,6 +46,14 @@ struct DifferingReplica {
   std::string cause;
 };
 
+// An older version leaves these empty.
+struct ObservedNode {
+  std::string version = {};
+  bool knows_controller = false;
+  std::vector<std::string> full_directories = {};
+  security::CertificateTerms certificates = {};
+};
+
 struct Observations {
   std::set<std::int32_t> brokers = {};                  // that have told their observations
   std::map<std::int32_t, client::Error> failures = {};  // a broker of Apache Kafka is in neither list
@@ -54,6 +62,9 @@ struct Observations {
   std::map<TopicPartition, ObservedPartition> partitions = {};
   std::vector<StoreProblem> store_problems = {};
   std::vector<DifferingReplica> differences = {};
+  std::map<std::int32_t, ObservedNode> nodes = {};                 // one for each of `brokers`
+  std::map<TopicPartition, std::vector<std::int32_t>> moves = {};  // with the replicas that are added
+  std::set<std::string> needlessly_throttled = {};                 // topics
   std::vector<ClientEvent> steps = {};
 };
 
