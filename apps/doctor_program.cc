@@ -1,5 +1,7 @@
 // The commands that print what an endpoint knows about its clients: `doctor` and `clients`.
 #include <cstdlib>
+#include <fstream>
+#include <future>
 #include <thread>
 
 #include "apps/foreign_cluster.h"
@@ -8,6 +10,7 @@
 #include "network/http/client.h"
 #include "network/http/urls.h"
 #include "security/tls/renewed_tls.h"
+#include "services/doctor/bundle.h"
 #include "services/report.h"
 #include "tools/framework/print.h"
 #include "tools/tools.h"
@@ -28,6 +31,10 @@ tools::Syntax doctor_syntax() {
       {{"url", "url", "The HTTP endpoint. Default: http://127.0.0.1:9080."},
        {"watch", "seconds", "With --bootstrap-server: how long the cluster is observed. Default: 5."},
        {"patience", "seconds", "How long a consumer or a transaction may make no progress. Default: 120."},
+       {"bundle", "file",
+        "Writes the state of all nodes to a file, without secrets or records. --url can then be repeated. "
+        "Default: barnabas-bundle.json.",
+        true},
        {"json", {}, "Prints the findings as JSON."}});
 }
 
@@ -70,6 +77,15 @@ DoctorReply ask_endpoint(std::string url, const std::string& target) {
 
 DoctorReply ask_router(const http::Router& router, const std::string& target) {
   http::Response response = router.ask({.method = "GET", .path = target});
+  while (response.more) {
+    std::promise<http::BodyPart> promise;
+    auto next = promise.get_future();
+    response.more(
+        [own = std::move(promise)](http::BodyPart made) mutable { own.set_value(std::move(made)); });
+    const http::BodyPart part = next.get();
+    response.body += part.bytes;
+    if (part.then != http::BodyPart::Then::kMore) break;
+  }
   return services::report::Reply{response.status, std::move(response.body)};
 }
 
@@ -100,6 +116,34 @@ bool asks_brokers(const tools::Options& options) {
   return is_direct;
 }
 
+int write_bundle(const tools::Options& options, const std::string& query) {
+  if (options.has_any({"watch", "json"})) options.refuse("--bundle takes neither --watch nor --json.");
+  const std::string path =
+      options.values("bundle").empty() ? "barnabas-bundle.json" : options.value("bundle");
+  std::optional<ForeignCluster> cluster;
+  std::vector<services::doctor::BundleSource> sources;
+  if (asks_brokers(options)) {
+    cluster.emplace(options, "barnabas-doctor", std::chrono::seconds(10));
+    sources.push_back({"", std::bind_front(ask_router, std::cref(cluster->router()))});
+  }
+  for (const std::string& url : options.values("url"))
+    sources.push_back({url, std::bind_front(ask_endpoint, url)});
+  if (sources.empty()) sources.push_back({kOwnEndpoint, std::bind_front(ask_endpoint, kOwnEndpoint)});
+  const auto bundle = services::doctor::make_bundle(sources, query);
+  if (!bundle) {
+    tools::print_error_line("The doctor cannot examine the cluster: ", bundle.error());
+    return EXIT_FAILURE;
+  }
+  if (std::ofstream file(path); !(file << bundle->json << '\n' << std::flush)) {
+    tools::print_error_line("Cannot write the file ", path, ".");
+    return EXIT_FAILURE;
+  }
+  for (const std::string& gap : bundle->gaps) tools::print_line("Could not read ", gap);
+  tools::print_line("Wrote ", path,
+                    ". It names hosts, users, topics and groups, so read it before you share it.");
+  return EXIT_SUCCESS;
+}
+
 int print_findings(tools::Arguments arguments) {
   const tools::Options options = tools::options_or_help(doctor_syntax(), arguments);
   const bool is_direct = asks_brokers(options);
@@ -107,6 +151,7 @@ int print_findings(tools::Arguments arguments) {
     options.refuse("--watch and --command-config need --bootstrap-server.");
   const std::int32_t patience = seconds_of(options, "patience", 120);
   const std::string query = concat("/findings?patience_seconds=", patience);
+  if (options.has("bundle")) return write_bundle(options, query);
   const std::string url = options.optional("url").value_or(kOwnEndpoint);
   const auto report = is_direct ? examine_cluster(options, query)
                                 : services::report::make_report(std::bind_front(ask_endpoint, url), query,

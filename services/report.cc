@@ -30,6 +30,8 @@ std::string json_escape(std::uint16_t code) {
   return escape;
 }
 
+}  // namespace
+
 Result<Json, std::string> document_at(const Get& get, const std::string& target) {
   const auto reply = get(target);
   if (!reply) return unexpected(with_controls_as(question_mark, reply.error()));
@@ -39,8 +41,6 @@ Result<Json, std::string> document_at(const Get& get, const std::string& target)
   if (reply->status != 200) return unexpected(text_in(*json, "message"));
   return json;
 }
-
-}  // namespace
 
 std::string text_in(const Json& json, const char* name) {
   return with_controls_as(question_mark, json.at(name).get<std::string>());

@@ -31,6 +31,8 @@ void add_timeline(Report& report, const json::Value& timeline);
 // Asks each cluster of an endpoint for `route`, such as "/findings?patience_seconds=1".
 Result<Report, std::string> make_report(const Get& get, const std::string& route, Add add);
 
+// The response, if it is JSON and has the status 200. Throws if another status comes without a message.
+Result<json::Value, std::string> document_at(const Get& get, const std::string& target);
 // Adds the list of what the endpoint could not find out.
 void add_unchecked(Report& report, const json::Value& response);
 // The text of a field, with "?" for its control characters.
