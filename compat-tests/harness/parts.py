@@ -25,7 +25,7 @@ PARTS = {
                      "records, groups, transactions, topics and HTTP on every layout", jobs=2),
     "testing": Part("testing/tests", "barnabas java languages",
                     "the controls for tests, and the Python wheel", jobs=2),
-    "console": Part("console/tests", "barnabas kafka browser",
+    "console": Part("console/tests", "barnabas kafka browser prometheus",
                     "the console in Chromium; the doctor with real clients", jobs=2),
     "rest-proxy": Part("rest_proxy/tests", "barnabas kafka chroot cluster",
                        "the REST Proxy, in a broker and beside every layout", jobs=2),
