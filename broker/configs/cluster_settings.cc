@@ -52,6 +52,11 @@ bool is_own_listener(const client::Address& node, const ListenerSettings& listen
   if (is_named || node.host == "localhost" || node.host == host_name ||
       node.host.starts_with(host_name + ".") || host_name.starts_with(node.host + "."))
     return true;
+  // Nodes of one machine may have the same port at different loopback addresses.
+  const auto is_beside = [&node](const ListenerEndpoint& own) {
+    return own.host.starts_with("127.") && node.host.starts_with("127.") && own.host != node.host;
+  };
+  if (!listeners.controller.empty() && std::ranges::all_of(listeners.controller, is_beside)) return false;
   const auto addresses = network::resolve_for_connecting(node.host, node.port);
   return addresses && std::ranges::any_of(*addresses, network::is_of_this_machine);
 }

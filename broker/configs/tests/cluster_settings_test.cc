@@ -23,6 +23,10 @@ TEST(ClusterSettings, KnowsItsOwnAddressInTheBootstrapServers) {
   EXPECT_TRUE(is_own_listener({"127.0.0.1", 9093}, listeners, "kafka-0"));
   EXPECT_FALSE(is_own_listener({"localhost", 9094}, listeners, "kafka-0")) << "another node of this machine";
   EXPECT_FALSE(is_own_listener({"kafka-1.invalid", 9093}, listeners, "kafka-0"));
+  ListenerSettings bound = listeners;
+  bound.controller.front().host = "127.0.0.2";
+  EXPECT_TRUE(is_own_listener({"127.0.0.2", 9093}, bound, "kafka-0"));
+  EXPECT_FALSE(is_own_listener({"127.0.0.3", 9093}, bound, "kafka-0"));
 }
 
 }  // namespace
