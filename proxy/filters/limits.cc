@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/strings/byte_amount.h"
 #include "common/strings/name_hint.h"
 #include "common/strings/text.h"
 #include "proxy/filters/rule_text.h"
@@ -14,18 +15,11 @@ constexpr std::int64_t kMaxAmount = std::int64_t{1} << 40;
 
 // These return an error or an empty string.
 std::string read_amount(const RuleWord& word, std::int64_t& amount) {
-  constexpr std::pair<std::string_view, int> kUnits[] = {{"KiB", 10}, {"MiB", 20}, {"GiB", 30}};
-  std::string_view digits = word.value();
-  int shift = 0;
-  for (const auto& [unit, bits] : kUnits) {
-    if (shift != 0 || word.key() == "connections" || !digits.ends_with(unit)) continue;
-    digits.remove_suffix(unit.size());
-    shift = bits;
-  }
-  const std::int64_t number = parse_number<std::int64_t>(digits).value_or(0);
-  if (number < 1 || number > kMaxAmount >> shift)
+  const auto parsed = word.key() == "connections" ? parse_number<std::int64_t>(word.value())
+                                                  : parse_byte_amount(word.value(), kMaxAmount);
+  if (!parsed || *parsed < 1 || *parsed > kMaxAmount)
     return concat(word.key(), " needs an amount for a second from 1 to 2^40; bytes may have KiB, MiB or GiB");
-  amount = number << shift;
+  amount = *parsed;
   return {};
 }
 
