@@ -90,6 +90,7 @@ TEST(Program, CompletesVerbsOptionsAndSettings) {
   EXPECT_EQ(offered("storage r"), "random-uuid\nrestore\n");
   EXPECT_EQ(offered("export --topic a --wh"), "--where\n");
   EXPECT_EQ(offered("topic consume orders --fo"), "--follow\n--format\n");
+  EXPECT_EQ(offered("nodes remove 3 --d"), "--dry-run\n");
   EXPECT_EQ(offered("topics --cr"), "--create\n");
   EXPECT_EQ(offered("metadata-quorum de"), "describe\n");
   EXPECT_EQ(offered("metadata-quorum describe --st"), "--status\n");
@@ -105,8 +106,8 @@ TEST(Program, SuggestsASimilarName) {
   EXPECT_THAT(run_words({"export", "--topci=a"}).output, HasSubstr("Did you mean '--topic'?"));
 }
 
-TEST(Program, RowsOfTopicAndGroupHaveAllVerbs) {
-  for (const char* noun : {"topic", "group"}) {
+TEST(Program, RowsOfNounsHaveAllVerbs) {
+  for (const char* noun : {"topic", "group", "nodes"}) {
     std::string known;
     ASSERT_TRUE(RE2::PartialMatch(run_words({noun, "x"}).output, "Known verbs: ([^.]*)", &known));
     EXPECT_THAT(split(trim(run_words({"complete", noun, ""}).output), '\n'),
@@ -126,6 +127,7 @@ class CommandTest : public testing::TestWithParam<std::string> {
   std::vector<std::string> line(std::vector<std::string> rest) const {
     if (GetParam() == "cluster") rest.insert(rest.begin(), "--nodes=1");
     if (GetParam() == "topic" || GetParam() == "group") rest.insert(rest.begin(), "list");
+    if (GetParam() == "nodes") rest.insert(rest.begin(), "rebalance");
     rest.insert(rest.begin(), GetParam());
     return rest;
   }
@@ -198,6 +200,8 @@ TEST(Program, ErrorsNameTheProblem) {
   EXPECT_THAT(error({"topic", "consume", "--folow"}), HasSubstr("Did you mean '--follow'?"));
   EXPECT_THAT(error({"topic", "consume", "-fn5"}), HasSubstr("-f takes no value"));
   EXPECT_THAT(error({"topic", "produce", "a", "b"}), HasSubstr("unexpected argument 'b'"));
+  EXPECT_THAT(error({"nodes", "remove"}), HasSubstr("ID is missing"));
+  EXPECT_THAT(error({"topic", "set-replicas", "a"}), HasSubstr("--replicas is missing"));
   EXPECT_THAT(error({"group", "seek"}), HasSubstr("the name of a group is missing"));
   EXPECT_THAT(error({"proxy", "--check=false"}), HasSubstr("unknown option '--check=false'"));
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/admin/first_error.h"
+#include "client/admin/nodes.h"
 #include "client/admin/topic_entry.h"
 #include "protocol/messages/alter_partition_reassignments_request.h"
 #include "protocol/messages/alter_partition_reassignments_response.h"
@@ -15,6 +16,18 @@
 #include "protocol/messages/list_partition_reassignments_response.h"
 
 namespace barnabas::client {
+namespace {
+
+template <class Response>
+Result<Response, Error> planner_answer(Response& response, bool has_own_fields) {
+  if (auto fine = outcome_of(response); !fine) return unexpected(std::move(fine.error()));
+  if (has_own_fields) return std::move(response);
+  return unexpected(Error{Error::Kind::kUnsupportedVersion,
+                          "The active controller is Apache Kafka or an older Barnabas, which does not manage "
+                          "nodes. Upgrade it, or use barnabas reassign-partitions."});
+}
+
+}  // namespace
 
 AdminCall<Reassignments> list_reassignments(const PartitionChoice& partitions) {
   protocol::ListPartitionReassignmentsRequest request;
@@ -53,6 +66,27 @@ AdminCall<ByPartition<void>> alter_reassignments(
   };
   return admin_call<protocol::AlterPartitionReassignmentsResponse>("alterPartitionReassignments", kController,
                                                                    std::move(request), read);
+}
+
+AdminCall<NodeReport> describe_nodes() {
+  protocol::ListPartitionReassignmentsRequest request;
+  request.topics.emplace();  // null would also list all moves
+  request.include_nodes = true;
+  return admin_call<NodeReport>(
+      "listPartitionReassignments", kController, std::move(request),
+      [](NodeReport& report) { return planner_answer(report, !report.nodes.empty()); });
+}
+
+AdminCall<MovePlan> change_nodes(const NodeChange& change) {
+  protocol::AlterPartitionReassignmentsRequest request;
+  request.change = std::to_underlying(change.kind);
+  request.is_dry_run = change.is_dry_run;
+  request.node_id = change.node;
+  request.topic = change.topic;
+  request.replication_factor = change.replicas;
+  request.throttle = change.throttle;
+  return admin_call<MovePlan>("alterPartitionReassignments", kController, std::move(request),
+                              [](MovePlan& plan) { return planner_answer(plan, plan.move_count >= 0); });
 }
 
 AdminCall<ByPartition<void>> elect_leaders(Election type, const PartitionChoice& partitions) {

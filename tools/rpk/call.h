@@ -1,4 +1,4 @@
-// One call of rpk, `barnabas topic` or `barnabas group`, and the commands.
+// One call of rpk, `barnabas topic`, `group` or `nodes`, and the commands.
 #pragma once
 
 #include <map>
@@ -17,7 +17,7 @@ namespace barnabas::tools::rpk {
 // Ends the call with this message and exit code 1.
 [[noreturn]] void refuse(std::string_view message);
 
-// kOwn is that of `barnabas topic` and `barnabas group`. It has other defaults, and ignores rpk's profiles
+// kOwn is that of `barnabas topic`, `group` and `nodes`. It has other defaults, and ignores rpk's profiles
 // and variables, which may name another cluster.
 enum class Dialect : std::uint8_t { kRpk, kOwn };
 
@@ -108,6 +108,13 @@ int group_list(const Call& call);
 int group_describe(const Call& call);
 int group_seek(const Call& call);
 int group_delete(const Call& call);
+int nodes_status(const Call& call);
+int nodes_rebalance(const Call& call);
+int nodes_remove(const Call& call);
+int nodes_safe_to_stop(const Call& call);
+int nodes_cancel(const Call& call);
+int nodes_throttle(const Call& call);
+int topic_set_replicas(const Call& call);
 int topic_add_partitions(const Call& call);
 int topic_create(const Call& call);
 int topic_delete(const Call& call);

@@ -1,4 +1,4 @@
-// `barnabas topic` and `barnabas group`: their verbs, options, help and errors.
+// `barnabas topic`, `group` and `nodes`: their verbs, options, help and errors.
 #include <algorithm>
 #include <cstdlib>
 
@@ -30,17 +30,31 @@ constexpr Verb kVerbs[] = {
     {"topic", "consume", "TOPIC...", "Prints the stored records, decoded by their schemas.", topic_consume},
     {"topic", "alter-config", "TOPIC...", "Changes the settings of topics.", topic_alter_config},
     {"topic", "add-partitions", "TOPIC...", "Adds partitions to topics.", topic_add_partitions},
+    {"topic", "set-replicas", "TOPIC", "Changes the replication factor of a topic.", topic_set_replicas},
     {"topic", "delete", "TOPIC...", "Deletes topics with their records.", topic_delete},
     {"group", "list", "", "Lists groups.", group_list},
     {"group", "describe", "GROUP...", "Shows the members, offsets and lag of groups.", group_describe},
     {"group", "seek", "GROUP", "Moves the offsets of a group that has no members.", group_seek},
     {"group", "delete", "GROUP...", "Deletes groups with their offsets.", group_delete},
+    {"nodes", "status", "", "Shows the nodes, their load, and the running changes.", nodes_status},
+    {"nodes", "rebalance", "", "Spreads replicas and leaders evenly.", nodes_rebalance},
+    {"nodes", "remove", "ID", "Removes a running or dead node, after moving its replicas.", nodes_remove},
+    {"nodes", "safe-to-stop", "ID", "Checks that the cluster can work without a node.", nodes_safe_to_stop},
+    {"nodes", "cancel", "", "Cancels the running changes. Finished moves stay.", nodes_cancel},
+    {"nodes", "throttle", "RATE", "Limits the running changes to bytes per second, such as 50MiB.",
+     nodes_throttle},
 };
 
 struct VerbOption {
   int (*verb)(const Call&);  // null: all
   std::string_view names;    // as for Call
   std::string_view value, help;
+
+  // The verbs that move replicas share the options of `nodes rebalance`.
+  bool is_of(const Verb& other) const {
+    return verb == nullptr || verb == other.run ||
+           (verb == nodes_rebalance && (other.run == nodes_remove || other.run == topic_set_replicas));
+  }
 };
 
 constexpr std::string_view kRegistryHelp =
@@ -80,6 +94,14 @@ constexpr VerbOption kVerbOptions[] = {
     {topic_alter_config, "set,s", "KEY=VALUE", "Sets a value. May be repeated."},
     {topic_alter_config, "delete,d", "KEY", "Returns to the default. May be repeated."},
     {topic_add_partitions, "num,n", "N", "The number of new partitions."},
+    {topic_set_replicas, "replicas,r", "N", "The number of replicas of each partition."},
+    {nodes_rebalance, "dry-run", "", "Shows the moves, and changes nothing."},
+    {nodes_rebalance, "throttle", "RATE",
+     "Bytes per second and broker, such as 50MiB; 0 is no limit. Default: that of the cluster."},
+    {nodes_rebalance, "no-wait", "", "Ends when the change has begun."},
+    {nodes_rebalance, "timeout", "SECONDS", "Waits at most this long. The change continues."},
+    {nodes_safe_to_stop, "wait", "", "Waits until the node is safe to stop."},
+    {nodes_safe_to_stop, "timeout", "SECONDS", "Waits, but at most this long."},
     {group_list, "states,s", "STATE,...", "Only groups in these states, such as Stable or Empty."},
     {group_seek, "to", "PLACE", "start, end, or a Unix time in seconds or milliseconds."},
     {group_seek, "to-group", "GROUP", "Copies the offsets of this group."},
@@ -99,7 +121,7 @@ std::string usage_of(const Verb& verb) {
 void print_verb_help(const Verb& verb) {
   print_line(usage_of(verb), "\n", verb.summary, "\n\nOptions:");
   for (const VerbOption& option : kVerbOptions) {
-    if (option.verb != nullptr && option.verb != verb.run) continue;
+    if (!option.is_of(verb)) continue;
     std::vector<std::string> names = split(option.names, ',');
     std::ranges::transform(names, names.begin(), with_dashes);
     print_line("  ", joined(names, ", "), option.value.empty() ? "" : " ", option.value, "\n          ",
@@ -120,18 +142,19 @@ void refuse_empty_values(const Call& call) {
 Call read_call(const Verb& verb, Arguments words) {
   std::string flags = "help,h";
   for (const VerbOption& option : kVerbOptions)
-    if (option.verb == nullptr || option.verb == verb.run)
-      flags += concat(" ", option.names, option.value.empty() ? "" : "=");
+    if (option.is_of(verb)) flags += concat(" ", option.names, option.value.empty() ? "" : "=");
   try {
     Call call(words, flags, Dialect::kOwn);
     if (call.has("help")) return call;
     const std::size_t most = verb.operands.contains("...") ? SIZE_MAX : verb.operands.empty() ? 0 : 1;
     if (call.arguments().size() > most) refuse(concat("unexpected argument '", call.arguments()[most], "'"));
     if (call.arguments().empty() && most > 0 && !verb.operands.starts_with('['))
-      refuse(concat("the name of a ", verb.noun, " is missing"));
+      refuse(verb.noun == "nodes" ? concat(verb.operands, " is missing")
+                                  : concat("the name of a ", verb.noun, " is missing"));
     refuse_empty_values(call);
     if (verb.run == topic_alter_config && !call.has("set") && !call.has("delete"))
       refuse("--set or --delete is missing");
+    if (verb.run == topic_set_replicas && !call.has("replicas")) refuse("--replicas is missing");
     return call;
   } catch (const Exit&) {
     print_error_line(usage_of(verb));
@@ -185,8 +208,10 @@ int run_noun(Arguments words) {
   }
   print_error_line("Error: unknown verb '", name, "'. ", name_hint(name, known, "verbs"));
   if (name.starts_with('-'))
-    print_error_line("Options follow the verb. Apache Kafka's tool is barnabas ",
-                     noun == "topic" ? "topics." : "consumer-groups.");
+    print_error_line("Options follow the verb. Apache Kafka's tool is barnabas ", noun == "topic" ? "topics."
+                                                                                  : noun == "nodes"
+                                                                                      ? "reassign-partitions."
+                                                                                      : "consumer-groups.");
   return kWrongWords;
 }
 

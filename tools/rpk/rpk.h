@@ -8,7 +8,7 @@ namespace barnabas::tools {
 
 // Returns the exit code. `own_broker` is the default of --brokers, unless it is empty.
 int run_rpk(std::span<const std::string> words, const std::string& own_broker);
-// The same for `barnabas topic` and `barnabas group`. `words` follow the noun.
+// The same for `barnabas topic`, `group` and `nodes`. `words` follow the noun.
 int run_own_command(const std::string& noun, std::span<const std::string> words);
 
 }  // namespace barnabas::tools
