@@ -1,5 +1,6 @@
 // Writes administrative changes to the audit log. It does so before the broker gets them, because a client
 // may leave without its response.
+#include "client/admin/nodes.h"
 #include "common/strings/text.h"
 #include "dispatch/facts.h"
 #include "proxy/filters/filters.h"
@@ -37,6 +38,18 @@ void add_subjects(const Field& field, std::string& text) {
     field.for_each([&](const Field& inner) { add_subjects(inner, text); });
 }
 
+// Such as "REMOVE node_id=3", for a request whose moves the controller plans. Otherwise empty.
+std::string node_change_in(const Field& request) {
+  if (request["change"].number() == 0) return {};
+  std::string text(client::node_change_name(request["change"].number()));
+  if (request["is_dry_run"].number() != 0) text += " dry_run";
+  for (const char* key : {"node_id", "throttle"})
+    if (request[key].number() >= 0) text += concat(" ", key, "=", request[key].number());
+  if (!request["topic"].view().empty())
+    text += concat(" replicas=", request["replication_factor"].number(), " topic=", request["topic"].view());
+  return text;
+}
+
 struct IsChange {};
 
 class ChangeFilter final : public Filter {
@@ -58,7 +71,7 @@ class ChangeFilter final : public Filter {
       has_names = true;
       return Fate::kStays;
     });
-    if (!has_names && !context.has_refused_items())
+    if ((!has_names && !context.has_refused_items()) || request["change"].number() != 0)
       write(context, dispatch::Resource::kCluster, "", request.root());
   }
 
@@ -84,7 +97,7 @@ class ChangeFilter final : public Filter {
     const auto operation = dispatch::required_operation(context.api, decided);
     const AccessRule* rule =
         operation ? deciding_rule(rules_, context.who, {context.api, *operation, decided, name}) : nullptr;
-    std::string subjects;
+    std::string subjects = node_change_in(item);
     add_subjects(item, subjects);
     context.audit({.event = "change",
                    .result = "passed",

@@ -43,10 +43,11 @@ class PolicyFilter final : public Filter {
     const ApiKey api = context.api;
     if (api == ApiKey::kProduce) return policies_.needs_all_acks || !policies_.codecs.empty();
     return api == ApiKey::kCreateTopics || api == ApiKey::kCreatePartitions || api == ApiKey::kAlterConfigs ||
-           api == ApiKey::kIncrementalAlterConfigs;
+           api == ApiKey::kIncrementalAlterConfigs || api == ApiKey::kAlterPartitionReassignments;
   }
 
   void on_request(FilterContext& context, Message& request) override {
+    if (context.api == ApiKey::kAlterPartitionReassignments) return check_new_factor(context, request);
     constexpr std::int64_t kAllAcks = -1;
     const bool produces = context.api == ApiKey::kProduce;
     if (const std::int64_t acks = request["acks"].number();
@@ -61,6 +62,13 @@ class PolicyFilter final : public Filter {
   }
 
  private:
+  void check_new_factor(FilterContext& context, Message& request) const {
+    const WantedTopic topic{
+        .name = request["topic"].view(), .is_new = false, .replicas = request["replication_factor"].number()};
+    if (topic.name.empty()) return;
+    if (const auto refusal = topics_.check(topic)) context.refuse_all(*refusal);
+  }
+
   std::optional<Refusal> check_records(const Name& topic) const {
     if (policies_.codecs.empty()) return std::nullopt;
     bool complies = true;

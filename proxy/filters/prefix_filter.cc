@@ -47,6 +47,12 @@ bool elects_all(Message& request) {
   return request.is_request && request.api == ApiKey::kElectLeaders && request["topic_partitions"].is_null();
 }
 
+// The controller's plans and reports cover the topics of all tenants, and name them in sentences.
+bool manages_nodes(Message& request) {
+  return (request.api == ApiKey::kAlterPartitionReassignments && request["change"].number() != 0) ||
+         (request.api == ApiKey::kListPartitionReassignments && request["include_nodes"].number() != 0);
+}
+
 struct ElectsAll {};
 
 class PrefixFilter final : public Filter {
@@ -141,6 +147,11 @@ class PrefixFilter final : public Filter {
       refusal = Refusal{ErrorCode::kClusterAuthorizationFailed,
                         "The proxy allows changes only for the name of a topic, group or transactional id.",
                         "name_prefix"};
+    }
+    if (manages_nodes(request)) {
+      refusal =
+          Refusal{ErrorCode::kClusterAuthorizationFailed,
+                  "The proxy does not let a tenant manage nodes or replication factors.", "name_prefix"};
     }
     if (is_heartbeat_with_topics(context.api) || context.api == ApiKey::kListTransactions) {
       for_each_text(request.root(), [&](const Field& field) {
