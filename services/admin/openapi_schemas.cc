@@ -19,6 +19,12 @@ constexpr std::string_view kOfTransaction =
     "transactional_id:string! state:string! coordinator_id:integer! producer_id:int64! "
     "producer_epoch:integer! timeout_ms:integer! started_at:datetime!? partitions:PartitionName[]!";
 constexpr std::string_view kOfList = "kind:string! metadata:CollectionMetadata! cluster_id:string!";
+constexpr std::string_view kOfNodeStatus =
+    "node_id:integer! rack:string!? is_broker:boolean! is_voter:boolean! is_active_controller:boolean! "
+    "is_alive:boolean! is_leaving:boolean! set_aside_for:string!? replicas_count:integer! "
+    "in_sync_count:integer! leaders_count:integer! size_bytes:int64!? usable_bytes:int64!? "
+    "is_safe_to_stop:boolean! stop_risks:string[]! stop_notes:string[]!";
+constexpr std::string_view kOfNodeChange = "dry_run:boolean throttle:int64?";
 constexpr std::string_view kOfQuota = "entity:map! values:map!";
 constexpr std::string_view kOfUser = "user_name:string! credentials:Credential[]!";
 constexpr std::string_view kOfTopicSummary =
@@ -352,6 +358,24 @@ constexpr SchemaRow kSchemas[] = {
      false, "replicas:integer[]!"},
     {"ReassignRequest", "Partitions to move.", "partitions:NewPlacement[]!"},
     {"CancelReassignmentsRequest", "Without topics, all reassignments.", "topics:TopicSelection[]"},
+
+    {"NodeStatus", "A node. stop_notes are effects of a stop that waiting would not prevent.", kOfNodeStatus},
+    {"NodeDetails", "One node.", kOfNodeStatus, true},
+    {"NodeChange", "The type is REBALANCE, REMOVE or SET_REPLICAS. A stalled change has an obstacle.",
+     "type:string! node_id:integer!? topic_name:string!? replication_factor:integer!? throttle:int64!? "
+     "is_automatic:boolean! moves_left:integer! bytes_left:int64!? obstacle:string!?"},
+    {"NodeReport", "The nodes and the unfinished changes.", "nodes:NodeStatus[]! changes:NodeChange[]!",
+     true},
+    {"PlannedMove", "A partition that gets other replicas.", kOfPartition, false,
+     "old_replicas:integer[]! new_replicas:integer[]! bytes_to_copy:int64!?"},
+    {"MovePlan", "The moves of a change. The list has the first 1,000.",
+     "moves_count:integer! bytes_to_copy:int64!? moves:PlannedMove[]! notes:string[]!", true},
+    {"RebalanceNodesRequest", "Without a throttle, that of the cluster applies.", kOfNodeChange},
+    {"RemoveNodeRequest", "The node may run or be dead.", "node_id:integer!", false, kOfNodeChange},
+    {"SetReplicasRequest", "The replicas of each partition.", "replication_factor:integer!", false,
+     kOfNodeChange},
+    {"CancelNodeChangesRequest", "A dry run cancels nothing.", "dry_run:boolean"},
+    {"ThrottleNodeChangesRequest", "In bytes per second and broker; 0 is no limit.", "throttle:int64!"},
 
     {"ResetOffsetsRequest",
      "Needs one of to (EARLIEST or LATEST), to_offset, to_time and shift_by. Without topics, all partitions "

@@ -55,6 +55,7 @@ Rows timeline_rows();  // in services/timeline
 
 namespace operations {
 Rows cluster_rows();
+Rows node_change_rows();
 Rows offset_rows();
 Rows partition_rows();
 Rows setting_rows();

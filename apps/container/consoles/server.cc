@@ -262,6 +262,7 @@ Changes change_of(std::string_view method, std::string_view path) {
   if (path.ends_with("/topics")) return kCreateTopics;
   if (method == "DELETE" && path.ends_with(kTopic)) return kDeleteTopics;
   if (method == "POST" && path.contains(concat(kTopic, "/records"))) return kWriteRecords;
+  if (path.ends_with("/replicas:set")) return 0;  // like other reassignments
   if (path.contains(kTopic)) return kAlterTopics;
   if (path.ends_with("groups/{group_id}") || path.contains("/offsets:")) return kAlterGroups;
   if (path.contains("/subjects/")) return kAddSchemas;
