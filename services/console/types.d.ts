@@ -15,6 +15,7 @@ type Change =
   | "create-topics"
   | "delete-topics"
   | "topics"
+  | "nodes"
   | "records"
   | "groups"
   | "schemas"
@@ -176,6 +177,52 @@ interface Quorum {
   leader_epoch: number;
   voters: QuorumMember[];
   observers: QuorumMember[];
+}
+
+interface NodeStatus {
+  node_id: number;
+  is_broker: boolean;
+  is_alive: boolean;
+  is_leaving: boolean;
+  set_aside_for: string | null;
+  replicas_count: number;
+  in_sync_count: number;
+  leaders_count: number;
+  is_safe_to_stop: boolean;
+  stop_risks: string[];
+  stop_notes: string[];
+}
+
+interface NodeChange {
+  type: string;
+  node_id: number | null;
+  topic_name: string | null;
+  replication_factor: number | null;
+  throttle: Int | null;
+  is_automatic: boolean;
+  moves_left: number;
+  bytes_left: Int | null;
+  obstacle: string | null;
+}
+
+interface NodeReport {
+  nodes: NodeStatus[];
+  changes: NodeChange[];
+}
+
+interface PlannedMove {
+  topic_name: string;
+  partition_id: number;
+  old_replicas: number[];
+  new_replicas: number[];
+  bytes_to_copy: Int | null;
+}
+
+interface MovePlan {
+  moves_count: number;
+  bytes_to_copy: Int | null;
+  moves: PlannedMove[];
+  notes: string[];
 }
 
 interface Setting {

@@ -122,6 +122,20 @@ export function get(path, query, signal) {
   return call("GET", path, { query, signal });
 }
 
+/**
+ * Null if the user may not see it, or the cluster does not know it.
+ * @template T
+ * @param {Promise<T>} request
+ */
+export async function optional(request) {
+  try {
+    return await request;
+  } catch (error) {
+    if (error instanceof ApiError && error.status > 401) return null;
+    throw error;
+  }
+}
+
 /** The image in place of another console knows its clusters without asking them. */
 async function discoverConsole() {
   /** @type {{name: string, changes: Change[]}[]} */

@@ -1,11 +1,12 @@
-// Health, plots, brokers and the quorum.
-import { ApiError, endpoint, own, v3 } from "../lib/api.js";
+// Health, plots, brokers, the quorum, and changes of the nodes.
+import { endpoint, optional, own, v3 } from "../lib/api.js";
 import { h } from "../lib/dom.js";
 import { counted, integer, size, sum, UNKNOWN } from "../lib/format.js";
+import { nodesPart, planDialog, runningChanges } from "../lib/moves.js";
 import { href } from "../lib/page.js";
 import { historyPlots } from "../lib/plot.js";
 import { table } from "../lib/table.js";
-import { badge, heading, notice, section, stats, time } from "../lib/widgets.js";
+import { action, badge, heading, notice, section, stats, time } from "../lib/widgets.js";
 
 /** @typedef {import("../lib/page.js").Page} Page */
 
@@ -22,20 +23,6 @@ function health({ data, unchecked, omitted_count: omitted }) {
   if (data[0])
     return notice("", h("strong", "", `${counted(data.length + omitted, "note")}.`), ` ${data[0].summary} `, link);
   return notice("good", h("strong", "", "Healthy."), " All brokers respond, and the doctor has no findings.");
-}
-
-/**
- * Null if the user may not see it, or the cluster does not know it.
- * @template T
- * @param {Promise<T>} request
- */
-async function optional(request) {
-  try {
-    return await request;
-  } catch (error) {
-    if (error instanceof ApiError && error.status > 401) return null;
-    throw error;
-  }
 }
 
 /** @param {Page} page */
@@ -80,6 +67,53 @@ function quorumTable(page, quorum) {
   ]);
 }
 
+/**
+ * @param {Page} page
+ * @param {number} id
+ */
+function removeButton(page, id) {
+  const text = h("p", "", "Its replicas move to other brokers. Then it loses its vote and its registration.");
+  const open = () => planDialog(page, `Remove node ${id}`, own("nodes:remove"), text, () => ({ node_id: id }));
+  return action("nodes", "Remove", open, "quiet risky", `node ${id}`);
+}
+
+/**
+ * @param {Page} page
+ * @param {NodeReport} report
+ */
+function balance(page, { nodes, changes }) {
+  if (nodes.length === 1) return runningChanges(page, changes);
+  const text = h("p", "", "Spreads replicas, bytes and leaders evenly over the racks and brokers.");
+  const rebalance = () => planDialog(page, "Rebalance", own("nodes:rebalance"), text);
+  /** @param {NodeStatus} row */
+  const state = (row) => [
+    row.is_alive ? badge("Up", "good") : badge("Down", "bad"),
+    row.is_leaving && badge("Leaving", "warn"),
+    row.set_aside_for && [badge("Set aside", "warn"), h("div", "muted", row.set_aside_for)],
+  ];
+  /** @param {NodeStatus} row */
+  const safety = (row) => [
+    row.is_safe_to_stop ? badge("Yes", row.stop_notes.length > 0 ? "warn" : "good") : badge("No", "bad"),
+    [...row.stop_risks, ...row.stop_notes].map((line) => h("div", "muted", line)),
+  ];
+  const list = table(page, "nodes", nodes, [
+    { label: "Node", cell: (row) => String(row.node_id) },
+    { label: "State", cell: state },
+    { label: "Safe to stop", cell: safety, look: "text" },
+    {
+      label: "In sync",
+      cell: (row) => `${integer(row.in_sync_count)} of ${integer(row.replicas_count)}`,
+      look: "number",
+    },
+    { label: "Leaders", cell: (row) => integer(row.leaders_count), look: "number" },
+    { label: "", cell: (row) => removeButton(page, row.node_id), look: "buttons" },
+  ]);
+  return [
+    section("Nodes", list, h("div", "toolbar", action("nodes", "Rebalance", rebalance))),
+    runningChanges(page, changes),
+  ];
+}
+
 /** @param {Page} page */
 export function view(page) {
   const figures = h("div", { hidden: true });
@@ -119,5 +153,6 @@ export function view(page) {
     figures,
     historyPlots(page, {}),
     page.part(() => loadNodes(page), show, 10),
+    nodesPart(page, (report) => balance(page, report)),
   ];
 }

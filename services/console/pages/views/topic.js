@@ -4,6 +4,7 @@ import { copyButton } from "../lib/copy.js";
 import { confirm, field, formDialog, toast } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { counted, integer, size, words } from "../lib/format.js";
+import { nodesPart, planDialog, runningChanges } from "../lib/moves.js";
 import { href, redraw } from "../lib/page.js";
 import { historyPlots } from "../lib/plot.js";
 import { settings } from "../lib/settings.js";
@@ -91,6 +92,32 @@ function groups(page, { groups: rows }) {
   ]);
 }
 
+/**
+ * @param {Page} page
+ * @param {string} name
+ * @param {NodeReport} report
+ */
+function replication(page, name, { nodes, changes }) {
+  const open = () => {
+    const input = h("input", {
+      type: "number",
+      required: true,
+      min: 1,
+      max: nodes.filter((one) => one.is_broker).length,
+    });
+    const fields = () => ({ replication_factor: input.valueAsNumber });
+    return planDialog(
+      page,
+      "Set replicas",
+      own("topics", name, "replicas:set"),
+      field("Replicas of each partition", input),
+      fields,
+    );
+  };
+  const ofTopic = changes.filter((one) => one.topic_name === name);
+  return [h("div", "toolbar", action("nodes", "Set replicas", open)), runningChanges(page, ofTopic)];
+}
+
 /** @param {TopicDetails} topic */
 function summary(topic) {
   const held = topic.partitions.filter(
@@ -168,6 +195,7 @@ export function view(page) {
     tab === "settings" && settings(page, "topics", name),
     tab === "partitions" && historyPlots(page, { topic: name }),
     (tab === "partitions" || tab === "groups") && details,
+    tab === "partitions" && nodesPart(page, (report) => replication(page, name, report)),
   );
   const deletion = action("delete-topics", "Delete", remove, "risky");
   const actions = h("div", "actions", action("topics", "Empty", empty, "risky"), deletion);
