@@ -7,8 +7,8 @@ from harness.broker import ROOT
 from manual.guide import BLOCK, GUIDE, Terminal, blocks_of
 
 PAGES = {path.stem: path.read_text() for path in sorted(GUIDE.glob("*.md"))}
-# start_test.py follows the tutorial. Each section of recover.md begins with a situation of its own.
-WALKS = {name: text for name, text in PAGES.items() if name not in {"start", "recover"}} | {
+# start.md and resize.md have their own tests. Each section of recover.md begins with a situation of its own.
+WALKS = {name: text for name, text in PAGES.items() if name not in {"start", "resize", "recover"}} | {
     "-".join(re.findall(r"\w+", section.splitlines()[0].lower())): section
     for section in PAGES["recover"].split("\n## ")}
 QUICK = {*PAGES, "the-disk-is-full"}  # CI has no time for the other recoveries
