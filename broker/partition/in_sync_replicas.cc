@@ -5,6 +5,7 @@
 
 #include "common/assert.h"
 #include "common/contains.h"
+#include "controller/managers/partition_change.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {
@@ -22,12 +23,12 @@ constexpr std::int64_t kJoinMs = 1'000;
 constexpr std::int64_t kSilentJoinerMs = 2'000;
 constexpr std::int64_t kRepeatsOfStuck = 3;
 
-// A partition with fewer replicas than min.insync.replicas requires all of them.
-std::size_t required(std::int32_t min_in_sync, std::size_t replicas) {
-  return std::min(static_cast<std::size_t>(std::max(min_in_sync, 1)), replicas);
-}
-
 }  // namespace
+
+// A partition with fewer replicas than min.insync.replicas requires all of them, except the newcomers.
+std::size_t InSyncReplicas::required(std::int32_t min_in_sync, std::size_t replicas) const {
+  return std::min(static_cast<std::size_t>(std::max(min_in_sync, 1)), replicas - newcomers_.size());
+}
 
 void InSyncReplicas::set_followers(const controller::PartitionImage& image, std::int64_t now_ms) {
   std::vector<Follower> next;
@@ -70,6 +71,7 @@ void InSyncReplicas::update(const controller::PartitionImage& image, std::int64_
   eligible_ = image.elr;
   last_known_ = image.last_known_elr;
   removing_ = image.removing_replicas;
+  newcomers_ = controller::newcomers_of(image);
 }
 
 InSyncReplicas::Follower* InSyncReplicas::find(std::int32_t broker) {
@@ -272,6 +274,7 @@ bool InSyncReplicas::altered(const AlterPartition& wanted, const AlteredPartitio
     case ErrorCode::kNone:
       proposed_.clear();
       isr_ = reply.state.isr;
+      std::erase_if(newcomers_, [this](std::int32_t broker) { return contains(isr_, broker); });
       eligible_.reset();  // until the metadata log tells them
       partition_epoch_ = std::max(partition_epoch_, reply.state.partition_epoch);
       return true;

@@ -135,6 +135,7 @@ class InSyncReplicas {
   bool is_caught_up(const Follower& follower, std::int64_t log_end, std::int64_t now_ms) const;
   std::int64_t inherited(std::int32_t min_in_sync) const;
   bool counts(std::int32_t broker) const;
+  std::size_t required(std::int32_t min_in_sync, std::size_t replicas) const;
   controller::AlterPartition propose(std::vector<std::int32_t> isr);
 
   const std::int64_t lag_max_ms_;
@@ -147,6 +148,7 @@ class InSyncReplicas {
   std::optional<std::vector<std::int32_t>> eligible_;
   std::vector<std::int32_t> last_known_;
   std::vector<std::int32_t> removing_;
+  std::vector<std::int32_t> newcomers_;
   std::vector<std::int32_t> proposed_;  // empty: no proposal is open
   std::int64_t next_proposal_ms_ = kLongAgo;
   std::vector<Follower> followers_;

@@ -137,9 +137,12 @@ void Partition::apply(const controller::PartitionImage& image) {
     {
       const MutexLock lock(leadership_mutex_);
       if (image.partition_epoch < leadership_.partition_epoch) return;
-      leadership_ = {image.leader, image.leader_epoch, image.partition_epoch,
+      leadership_ = {image.leader,
+                     image.leader_epoch,
+                     image.partition_epoch,
                      static_cast<std::int32_t>(image.replicas.size()),
-                     static_cast<std::int32_t>(image.isr.size())};
+                     static_cast<std::int32_t>(image.isr.size()),
+                     static_cast<std::int32_t>(controller::newcomers_of(image).size())};
     }
     must_be_complete_ = controller::is_awaited_complete(image, broker_id_);
     if (!leads && image.leader >= 0) watermark_->note_other_leader();
@@ -220,7 +223,7 @@ std::optional<AppendRefusal> Partition::refuse_append(const TopicRules& rules,
   if (!takes_appends()) return not_leader();
   if (how.required_acks != -1 || rules.min_insync_replicas <= 1) return std::nullopt;
   const Leadership now = leadership();
-  if (now.isr_count >= std::min(rules.min_insync_replicas, now.replica_count)) return std::nullopt;
+  if (now.isr_count >= now.required(rules.min_insync_replicas)) return std::nullopt;
   return AppendRefusal{ErrorCode::kNotEnoughReplicas,
                        concat("The number of in-sync replicas of ", name_, " is ", now.isr_count,
                               ", insufficient for min.insync.replicas=", rules.min_insync_replicas),
@@ -550,7 +553,7 @@ storage::StorageResult<void> Partition::lead_after(std::int32_t leader_epoch,
 
 bool Partition::lacks_in_sync() const {
   const Leadership known = leadership();
-  return known.isr_count < std::min(rules()->min_insync_replicas, known.replica_count);
+  return known.isr_count < known.required(rules()->min_insync_replicas);
 }
 
 }  // namespace barnabas::broker

@@ -45,6 +45,11 @@ struct Leadership {
   std::int32_t partition_epoch = -1;
   std::int32_t replica_count = 1;
   std::int32_t isr_count = 1;
+  std::int32_t newcomer_count = 0;  // see controller::newcomers_of
+
+  std::int32_t required(std::int32_t min_in_sync) const {
+    return std::min(min_in_sync, replica_count - newcomer_count);
+  }
 };
 
 // Thread-safe. Shared by the PartitionManager and by the requests that use it: the object of a deleted

@@ -260,6 +260,15 @@ bool is_awaited_complete(const PartitionImage& partition, std::int32_t broker) {
          std::ranges::none_of(partition.isr, stays_complete);
 }
 
+Brokers newcomers_of(const PartitionImage& partition) {
+  Brokers newcomers = partition.adding_replicas;
+  std::erase_if(newcomers, [&](std::int32_t one) {
+    return !partition.has_replica(one) || contains(partition.isr, one) || contains(partition.elr, one) ||
+           contains(partition.last_known_elr, one);
+  });
+  return newcomers;
+}
+
 PartitionChange change_of(const ClusterView& view, const TopicImage& topic, std::int32_t number) {
   PartitionChange change;
   change.topic_id = topic.id;

@@ -64,6 +64,18 @@ class InSyncReplicasTest : public ::testing::Test {
   std::function<bool(std::int32_t, std::int64_t)> may_join = [](std::int32_t, std::int64_t) { return true; };
 };
 
+TEST_F(InSyncReplicasTest, AnAddedReplicaCountsForTheMinimumOnceItWasInSync) {
+  controller::PartitionImage image = image_of({1}, 8);
+  image.adding_replicas = {2, 3};
+  replicas.update(image, now);
+  log_end = 150;
+  EXPECT_EQ(committed(2), 150);
+  image.elr = {2};
+  ++image.partition_epoch;
+  replicas.update(image, now);
+  EXPECT_TRUE(replicas.is_short_of(2)) << "Broker 2 may be elected, so it must have all committed records";
+}
+
 TEST_F(InSyncReplicasTest, ANewLeaderAwaitsOnlyTheFollowersInSync) {
   fetch(2, 0);
   EXPECT_TRUE(replicas.awaits_follower());
