@@ -20,7 +20,7 @@ void write_replicas(MetricsWriter& writer, const Partition& partition, const Met
   const bool leads = partition.is_leader();
   const Leadership led = partition.leadership();
   // A partition with fewer replicas than min.insync.replicas requires all of them.
-  const std::int32_t wanted = std::min(partition.rules()->min_insync_replicas, led.replica_count);
+  const std::int32_t wanted = led.required(partition.rules()->min_insync_replicas);
   const bool is_under = leads && led.isr_count < wanted;
   const bool is_at = leads && led.isr_count == wanted;
   totals.led += leads;
