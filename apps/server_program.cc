@@ -12,6 +12,7 @@
 #include "common/logging.h"
 #include "common/strings/joined.h"
 #include "common/strings/text.h"
+#include "controller/node_notes.h"
 #include "node/address_report.h"
 #include "node/first_use.h"
 #include "node/log_directories.h"
@@ -42,7 +43,26 @@ void log_start(const node::Server& server, const std::string& node_id, std::int6
 
 enum class End : std::uint8_t { kSignal, kLeftCluster };
 
-// Runs until a signal, or until the node finds the cluster that it belongs to while its own is unused.
+// Returns whether the node starts again, to join another cluster.
+bool await_end_of_node(const node::Server& server, StopSignals& signals,
+                       const std::atomic<bool>& is_misplaced, const node::FirstUse& use) {
+  bool leaves = false;
+  while (!leaves && !signals.wait()) {
+    if (server.node().is_removed()) {
+      raft_server_logger.warn(controller::removed_node_text(server.node().node_id()));
+      break;
+    }
+    if (!is_misplaced) continue;
+    leaves = !use.has_happened();
+    raft_server_logger.warn(server.trouble(),
+                            leaves ? ". This node holds no data, and starts again to join that cluster"
+                                   : ". This node holds data of its own, and is not ready. To join "
+                                     "that cluster, start it with empty log directories");
+  }
+  return leaves;
+}
+
+// Runs until a signal or its removal, or until the node finds its true cluster while its own is unused.
 Result<End, std::string> run_node(node::ServerConfig config, const node::Server::Prepare& prepare,
                                   StopSignals& signals, std::int64_t began_ns) {
   std::optional<node::ZooKeeperMembership> stack;
@@ -71,6 +91,7 @@ Result<End, std::string> run_node(node::ServerConfig config, const node::Server:
     if (server.set_trouble(reason)) signals.interrupt();
   };
   server.on_other_cluster(found_other);
+  server.on_removal([&signals] { signals.interrupt(); });
   if (stack) server.use_arbiter(stack->arbiter());
   const auto done = server.start([&](node::Server& started) {
     use.emplace(started.node());
@@ -95,15 +116,7 @@ Result<End, std::string> run_node(node::ServerConfig config, const node::Server:
     withdraw();
     return unexpected(published.error());
   }
-  bool leaves = false;
-  while (!leaves && !signals.wait()) {
-    if (!is_misplaced) continue;
-    leaves = !use->has_happened();
-    raft_server_logger.warn(server.trouble(),
-                            leaves ? ". This node holds no data, and starts again to join that cluster"
-                                   : ". This node holds data of its own, and is not ready. To join "
-                                     "that cluster, start it with empty log directories");
-  }
+  const bool leaves = await_end_of_node(server, signals, is_misplaced, *use);
   if (!leaves) raft_server_logger.info("Terminating: clean shutdown begins");
   withdraw();
   server.stop();

@@ -23,6 +23,7 @@
 #include "controller/features.h"
 #include "controller/managers/tiered_topics.h"
 #include "controller/managers/topic_name.h"
+#include "controller/node_notes.h"
 #include "coordinators/internal_topics.h"
 
 namespace barnabas::broker {
@@ -377,6 +378,8 @@ void Broker::publish(const std::shared_ptr<const controller::MetadataImage>& ima
   coordinators_.share_partitions.drop_outdated();
   if (tiering_ && !(changes.topics.empty() && changes.configs.empty())) tiering_->metadata_changed();
   if (broker_epoch() < 0) return;
+  if (changes.configs.contains({controller::kNoteType, controller::kSurveyNotes}))
+    if (const auto survey = controller::newest_survey(*image)) reporter_.answer_survey(*survey);
   assign_directories(changes);
   if (!changes.brokers.empty()) membership_->brokers_changed();
 }
@@ -622,7 +625,10 @@ void Broker::add_apis() {
     add_forwarded_apis(apis_, remote_->forwarding());
     add_own_change_apis(own_apis, remote_->forwarding());
     // From this node's metadata, so that topics can be listed without a controller.
-    own_apis.serve(handle_list_partition_reassignments, admin);
+    add_own_reassignment_list(
+        own_apis, remote_->forwarding(), [&admin](const auto& context, auto request, auto reply) {
+          handle_list_partition_reassignments(context, admin, std::move(request), std::move(reply));
+        });
   }
 
   shared_.add_connection_apis(apis_, metadata_);

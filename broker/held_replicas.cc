@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/strings/text.h"
+#include "controller/node_notes.h"
 #include "storage/damage/log_repair.h"
 #include "storage/log/partition_metadata.h"
 
@@ -10,7 +11,7 @@ namespace barnabas::broker {
 
 bool is_of_other_history(const controller::MetadataImage& image, std::int32_t broker,
                          storage::FileSystem& files, const std::vector<std::string>& directories) {
-  if (image.broker(broker) != nullptr) return false;
+  if (image.broker(broker) != nullptr || controller::was_ever_removed(image, broker)) return false;
   bool has_partitions = false;
   for (const std::string& directory : directories) {
     for (const auto& entry : files.list(directory).value_or(std::vector<storage::DirectoryEntry>())) {

@@ -11,6 +11,7 @@
 #include "controller/managers/cluster_view.h"
 #include "controller/managers/registration_rules.h"
 #include "controller/moved_nodes.h"
+#include "controller/node_notes.h"
 #include "records/batch_builder.h"
 
 namespace barnabas::controller {
@@ -71,6 +72,12 @@ bool leads_partitions(const MetadataImage& image, std::int32_t broker) {
   return leads;
 }
 
+HeartbeatReply consent_to_stop() {
+  HeartbeatReply reply;
+  reply.may_shut_down = true;
+  return reply;
+}
+
 bool all_among(const std::vector<Uuid>& directories, const std::vector<Uuid>& others) {
   return std::ranges::all_of(directories,
                              [&](const Uuid& id) { return std::ranges::find(others, id) != others.end(); });
@@ -80,6 +87,7 @@ bool all_among(const std::vector<Uuid>& directories, const std::vector<Uuid>& ot
 
 IsCordoned ActiveController::cordons(const ConfigSchema& schema) const {
   return [this, &schema](std::int32_t broker) {
+    if (is_being_removed(*replica_.latest(), broker)) return true;
     return is_remote(broker) ? cordoned_.contains(broker) : !schema.takes_new_partitions();
   };
 }
@@ -101,7 +109,19 @@ ActiveController::ActiveController(storage::LogEnvironment& environment, const C
       tokens_(config_.settings.tokens, clock, random),
       sessions_(config_.settings.session_timeout_ms),
       registration_(own_registration(config_, random)),
-      replica_(environment, clock, config_) {}
+      replica_(environment, clock, config_),
+      is_cordoned_(cordons(schema)) {}
+
+// A leadership can end within a call of the balancer, so on_stepped_down() must not destroy it.
+balance::Balancer& ActiveController::balancer() {
+  if (!balancer_ || balancer_epoch_ != quorum_.core().epoch()) {
+    balancer_epoch_ = quorum_.core().epoch();
+    balancer_ = std::make_unique<balance::Balancer>(balance::Balancer::Environment{
+        config_, clock_, replica_, quorum_, voters_, brokers_,
+        [this](MetadataRecords records) { return append(std::move(records)); }, is_cordoned_});
+  }
+  return *balancer_;
+}
 
 MetadataResult<void> ActiveController::start() {
   if (auto done = replica_.open(); !done) return done;
@@ -343,6 +363,7 @@ ActiveController::Decided<std::int64_t> ActiveController::register_broker(const 
           return {unexpected(error), error};
   }
   const bool remote = is_remote(broker.id);
+  const bool is_new = replica_.latest()->broker(broker.id) == nullptr;
   auto decided = decide([&](const MetadataImage& image) {
     if (remote) {
       if (ApiError error = check_registration(image, broker, sessions_.is_alive(broker.id, now_ms));
@@ -356,12 +377,16 @@ ActiveController::Decided<std::int64_t> ActiveController::register_broker(const 
     sessions_.forget(broker.id);
     sessions_.touch(broker.id, -1, now_ms);
   }
+  if (is_new && decided.first && decided.second.ok()) balancer().broker_added();
   return decided;
 }
 
 // A broker begins fenced, serves when it has read the metadata up to its own registration, and stops when
 // others lead its partitions and know it.
 ActiveController::Decided<HeartbeatReply> ActiveController::heartbeat(const BrokerHeartbeat& beat) {
+  if (replica_.latest()->broker(beat.broker) == nullptr &&
+      was_ever_removed(*replica_.latest(), beat.broker) && beat.wants_shutdown)
+    return {consent_to_stop(), {}};
   if (ApiError stale = brokers_.check_epoch(*replica_.latest(), beat.broker, beat.epoch); !stale.ok())
     return {unexpected(std::move(stale)), {}};
   sessions_.touch(beat.broker, beat.metadata_offset, clock_.monotonic_ms());
@@ -425,6 +450,7 @@ ActiveController::Decided<HeartbeatReply> ActiveController::heartbeat(const Brok
 
 ApiError ActiveController::report_replicas(std::int32_t broker, const ReplicaReport& report) {
   if (replica_.latest()->broker(broker) == nullptr) return ApiError(ErrorCode::kBrokerIdNotRegistered);
+  balancer().take_report(broker, report);
   MetadataRecords relieved = brokers_.relieve(*replica_.latest(), broker, report.full_directories);
   if (!relieved.empty())
     nodes_logger.warn("Broker ", broker, " has a full disk; ", relieved.size(),
@@ -469,6 +495,9 @@ std::pair<ApiError, ApiError> ActiveController::fence_broker(std::int32_t broker
 }
 
 ApiError ActiveController::register_controller(const ControllerRegistration& registration) {
+  // A refusal would only make a removed node ask again.
+  if (was_removed(*replica_.latest(), registration.id, quorum_.core().directory_of(registration.id)))
+    return {};
   return append({to_record(registration)});
 }
 
@@ -503,6 +532,7 @@ std::optional<std::int64_t> ActiveController::housekeep() {
     if (quorum_.core().next_tick_ms() != INT64_MAX) until(quorum_.core().next_tick_ms());
     if (const auto due_ms = follower_.next_fetch_ms()) until(*due_ms);
   }
+  if (!quorum_.leads()) balancer_.reset();
   if (replica_.is_snapshot_due() && quorum_.is_settled()) {
     // The quorum works without a snapshot.
     if (auto done = write_snapshot(); !done)
@@ -516,6 +546,7 @@ std::optional<std::int64_t> ActiveController::housekeep() {
   fence_silent_brokers();
   balance_leaders();
   elect_unclean_leaders();
+  if (const auto due_ms = quorum_.leads() ? balancer().tick() : std::nullopt) until(*due_ms);
   if (const auto expiry = sessions_.next_expiry_ms()) {
     until(std::min(*expiry, clock_.monotonic_ms() + BrokerSessions::kWatchMs));
     if (config_.settings.balance_after_ms > 0) until(last_balance_ms_ + config_.settings.balance_after_ms);

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "controller/balance/balancer.h"
 #include "controller/driver/quorum_driver.h"
 #include "controller/driver/quorum_follower.h"
 #include "controller/driver/voter_changes.h"
@@ -96,6 +97,8 @@ class ActiveController final : QuorumDriver::Listener {
   QuorumDriver& quorum() { return quorum_; }
   const QuorumDriver& quorum() const { return quorum_; }
   VoterChanges& voters() { return voters_; }
+  // That of the current leadership. Do not keep the reference.
+  balance::Balancer& balancer();
   const TopicManager& topics() const { return topics_; }
   const ConfigManager& configs() const { return configs_; }
   const FeatureManager& features() const { return features_; }
@@ -165,6 +168,9 @@ class ActiveController final : QuorumDriver::Listener {
   VoterEnrollment enrollment_{quorum_, replica_, files_, clock_, config_};
   Arbitration arbitration_{quorum_, replica_, clock_, config_};
   VoterChanges voters_{quorum_, replica_, arbitration_, clock_, config_.node_id};
+  const IsCordoned is_cordoned_;
+  std::unique_ptr<balance::Balancer> balancer_;
+  std::int32_t balancer_epoch_ = -1;
 };
 
 }  // namespace barnabas::controller

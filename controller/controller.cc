@@ -19,6 +19,7 @@ namespace {
 
 // Commits without waiting for more commands once this many bytes are uncommitted.
 constexpr std::int64_t kCommitBytes = 4 << 20;
+constexpr std::int64_t kCheckSizesMs = 50;
 
 // The reply to a refused command that has no items.
 template <class Reply>
@@ -138,6 +139,25 @@ class Controller::Worker {
     });
   }
 
+  // Passes the result of `ask(Balancer&)` to `done` after the commit.
+  template <class Reply, class Ask>
+  void ask_balancer(bool needs_sizes, Ask ask, Done<Reply> done) {
+    auto next = [this, ask = std::move(ask), done = std::move(done)]() mutable {
+      act<Reply>(
+          [asking = std::move(ask)](ActiveController& active) {
+            return active.serve([&](const MetadataImage&) {
+              return Decision<Reply>{.records = {}, .reply = asking(active.balancer())};
+            });
+          },
+          std::move(done));
+    };
+    post([this, needs_sizes, next = std::move(next)](bool stopped) mutable {
+      if (stopped || !needs_sizes || !active_.quorum().leads()) return next();
+      active_.balancer().ask_for_sizes();
+      after_sizes_.emplace_back(std::move(next));
+    });
+  }
+
   // The new voter must say first which versions it supports.
   void add_voter(Voter voter, bool waits, Done<ApiError> done) {
     post([this, voter = std::move(voter), waits, done = std::move(done)](bool stopped) mutable {
@@ -220,6 +240,10 @@ class Controller::Worker {
       wait_ms = active_.housekeep();
       settle({});
       while (answer_fetches()) settle({});
+      if (!after_sizes_.empty() && active_.quorum().leads() && active_.balancer().awaits_sizes())
+        wait_ms = std::min(wait_ms.value_or(kCheckSizesMs), kCheckSizesMs);
+      else
+        for (auto& next : std::exchange(after_sizes_, {})) next();
       is_active_ = active_.quorum().leads();
       active_.measure_quorum();
       for (const WaitingFetch& fetch : fetches_) {
@@ -228,6 +252,7 @@ class Controller::Worker {
       }
     }
     for (WaitingFetch& fetch : std::exchange(fetches_, {})) fetch.done(FetchedMetadata());
+    for (auto& next : std::exchange(after_sizes_, {})) next();
     replies_.settle(ApiError(ErrorCode::kNotController));
   }
 
@@ -276,6 +301,7 @@ class Controller::Worker {
   std::atomic<bool> has_caught_up_ = false;
   std::shared_ptr<const MetadataImage> stored_image_;
   std::vector<WaitingFetch> fetches_;
+  std::vector<std::move_only_function<void()>> after_sizes_;
   std::atomic<std::shared_ptr<const MetadataImage>> image_{std::make_shared<const MetadataImage>()};
   Mutex mutex_;
   Condition wake_;
@@ -479,6 +505,18 @@ void Controller::reassign_partitions(ReassignPartitionsCommand command,
                                      Done<std::vector<ReassignedPartition>> done) {
   worker_->decide_items(std::move(done), &ActiveController::reassignments, &ReassignmentManager::alter,
                         std::move(command));
+}
+
+void Controller::change_nodes(balance::ChangeCommand command, Done<ApiResult<balance::ChangeReply>> done) {
+  const bool is_planned = command.change < balance::Change::kCancel;
+  worker_->ask_balancer(
+      is_planned,
+      [command = std::move(command)](balance::Balancer& balancer) { return balancer.change(command); },
+      std::move(done));
+}
+
+void Controller::describe_nodes(Done<ApiResult<balance::ClusterStatus>> done) {
+  worker_->ask_balancer(true, [](balance::Balancer& balancer) { return balancer.status(); }, std::move(done));
 }
 
 void Controller::alter_configs(AlterConfigsCommand command, Done<std::vector<AlteredResource>> done) {

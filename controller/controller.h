@@ -11,6 +11,7 @@
 #include "common/clock.h"
 #include "common/random.h"
 #include "common/uuid.h"
+#include "controller/balance/changes.h"
 #include "controller/commands.h"
 #include "controller/config_schema.h"
 #include "controller/controller_config.h"
@@ -125,6 +126,11 @@ class Controller final : public MetadataWriter {
   void create_partitions(CreatePartitionsCommand command, Done<std::vector<NamedResult>> done);
   void elect_leaders(ElectLeadersCommand command, Done<std::vector<ElectedPartition>> done);
   void reassign_partitions(ReassignPartitionsCommand command, Done<std::vector<ReassignedPartition>> done);
+
+  // --- changes that the controller plans itself ---
+  // Both may first wait for the sizes of the brokers' logs: see balance/README.md.
+  void change_nodes(balance::ChangeCommand command, Done<ApiResult<balance::ChangeReply>> done);
+  void describe_nodes(Done<ApiResult<balance::ClusterStatus>> done);
 
   // --- security: stored and described; nothing is enforced here ---
   // One result per entry, or per filter, in order.

@@ -3,10 +3,12 @@
 
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <optional>
 #include <vector>
 
 #include "common/bytes.h"
+#include "common/topic_partition.h"
 #include "common/uuid.h"
 #include "controller/api_error.h"
 #include "controller/image/topic_image.h"
@@ -32,11 +34,21 @@ struct LeaderlessLog {
   bool operator==(const LeaderlessLog&) const = default;
 };
 
+// A broker's answer to a survey (node_notes.h). The space is that of all its log directories, or -1.
+struct DiskUsage {
+  std::int64_t survey = -1;
+  std::int64_t total_bytes = -1;
+  std::int64_t free_bytes = -1;
+  std::map<TopicPartition, std::int64_t> logs = {};  // the bytes of those that are not empty
+  bool operator==(const DiskUsage&) const = default;
+};
+
 // What the metadata does not show of a broker's replicas. Each report replaces the previous one. Apache
 // Kafka's brokers send none.
 struct ReplicaReport {
   std::vector<LeaderlessLog> leaderless;
   std::vector<Uuid> full_directories;
+  std::optional<DiskUsage> usage = {};  // once for each survey
   bool operator==(const ReplicaReport&) const = default;
 };
 

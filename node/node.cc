@@ -5,6 +5,7 @@
 
 #include "broker/broker.h"
 #include "broker/held_replicas.h"
+#include "controller/node_notes.h"
 #include "node/controller_role.h"
 #include "node/open_directories.h"
 #include "node/quorum_search.h"
@@ -38,12 +39,28 @@ Result<void, std::string> Node::start() {
   broker_->use_quorum(std::move(quorum->remote));
   if (auto opened = open_directories(shared_, place); !opened) return opened;
   if (auto started = start_metadata(place); !started) return started;
+  if (is_removed()) return unexpected(controller::removed_node_text(node_id()));
   // At a new address, the own broker's registration waits for the heartbeats of the others.
   const bool has_moved = controller_->has_moved();
   if (!place.follows_leader && has_moved) serve_controllers();
   if (auto started = broker_->start(); !started) return started;
   if (!place.follows_leader && !has_moved) serve_controllers();
   return {};
+}
+
+bool Node::is_removed() const {
+  const auto image = shared_.metadata.get();
+  if (!controller::was_ever_removed(*image, node_id())) return false;
+  std::vector<Uuid> directories = shared_.logs.log_dirs().online_ids();
+  directories.push_back(shared_.logs.metadata_directory_id());
+  return std::ranges::any_of(directories,
+                             [&](const Uuid& id) { return controller::was_removed(*image, node_id(), id); });
+}
+
+void Node::publish(const std::shared_ptr<const controller::MetadataImage>& image,
+                   const controller::ImageChanges& changes) {
+  broker_->publish(image, changes);
+  if (on_removal_ && !changes.configs.empty() && is_removed()) on_removal_();
 }
 
 void Node::answer_probes() {
@@ -68,8 +85,7 @@ Result<void, std::string> Node::start_metadata(const QuorumPlace& place) {
       controller_->controller(),
       place.controls ? std::max(place.static_voters.size(), place.bootstrap_nodes.size() + 1) : 1);
   if (place.controls)
-    if (auto started = controller_->start(std::bind_front(&broker::Broker::publish, broker_.get())); !started)
-      return started;
+    if (auto started = controller_->start(std::bind_front(&Node::publish, this)); !started) return started;
   if (!place.follows_leader) return {};
   if (place.controls) {
     // The other controllers need this one for their elections, before the broker can follow the leader.
@@ -92,7 +108,7 @@ Result<void, std::string> Node::start_metadata(const QuorumPlace& place) {
       controller::HistoryFile(files, shared_.logs.metadata_directory(), !place.controls),
       shared_.quorum_traffic, [this](auto image, const auto& changes) {
         shared_.authorization.published(*image, changes);
-        broker_->publish(std::move(image), changes);
+        publish(image, changes);
       });
 }
 
@@ -196,6 +212,7 @@ std::string Node::trouble() const {
   if (const std::string_view own = controller_->controller().trouble(); !own.empty()) return std::string(own);
   if (has_other_controllers() && broker_->remote()->refuses_leader())
     return "The metadata log of the active controller has another history.";
+  if (is_removed()) return controller::removed_node_text(node_id()) + ".";
   const MutexLock lock(trouble_mutex_);
   return trouble_;
 }

@@ -62,6 +62,10 @@ class Node {
 
   // As AclAuthorizer::consult. Call before start().
   void consult(const security::OtherAcls& acls);
+  // Call before start(). `removed` is called on any thread when is_removed() becomes true.
+  void on_removal(std::function<void()> removed) { on_removal_ = std::move(removed); }
+  // Whether an operator has removed this node from its cluster. It should stop then.
+  bool is_removed() const;
   // Finds the cluster, opens the log directories and the metadata, and starts the roles. Requests can be
   // served afterwards. The error is a message for the operator.
   Result<void, std::string> start();
@@ -111,6 +115,8 @@ class Node {
   bool set_trouble(std::string reason);
 
  private:
+  void publish(const std::shared_ptr<const controller::MetadataImage>& image,
+               const controller::ImageChanges& changes);
   void answer_probes();
   Result<void, std::string> start_metadata(const QuorumPlace& place);
   void serve_controllers();
@@ -126,6 +132,7 @@ class Node {
   const std::unique_ptr<broker::Broker> broker_;
   dispatch::ApiTable probe_apis_;
   dispatch::Dispatcher probe_dispatcher_;
+  std::function<void()> on_removal_;
   mutable Mutex trouble_mutex_;
   std::string trouble_ GUARDED_BY(trouble_mutex_);
   bool stopped_ = false;

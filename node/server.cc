@@ -126,6 +126,7 @@ Result<void, std::string> Server::join() {
   if (layers->flag("barnabas.sick.nodes.enable"))
     health_ = std::make_unique<HealthWatch>(*node_, *files_, [this] { sever_clients(); });
   connections_.report_to(std::bind_front(&Node::note, node_.get()));
+  node_->on_removal(on_removal_);
   connections_.follow_in({node_->parts().client_steps, clock_,
                           std::bind_front(&dispatch::RequestLog::name_of, &node_->parts().request_log)});
   if (zookeeper_security_ != nullptr) zookeeper_security_->attach(*node_);

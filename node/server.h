@@ -48,6 +48,8 @@ class Server {
   void on_other_cluster(std::function<void(const std::string&)> found) {
     found_other_cluster_ = std::move(found);
   }
+  // As Node::on_removal.
+  void on_removal(std::function<void()> removed) { on_removal_ = std::move(removed); }
   // Call before start(). It outlives the server, and must be stopped before the server ends.
   void use_security(ZooKeeperSecurity& security) { zookeeper_security_ = &security; }
   // Call before start(). Both outlive the server, which then stops without a grace period.
@@ -131,6 +133,7 @@ class Server {
   controller::Arbiter* arbiter_ = nullptr;
   ZooKeeperSecurity* zookeeper_security_ = nullptr;
   std::function<void(const std::string&)> found_other_cluster_;
+  std::function<void()> on_removal_;
   KeptEndpoint* kept_endpoint_ = nullptr;
   dispatch::Faults* faults_ = nullptr;
   const EmptiedLogs* emptied_ = nullptr;

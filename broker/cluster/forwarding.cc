@@ -84,14 +84,20 @@ void add_token_api(dispatch::ApiTable& apis, ControllerClient& client) {
 }
 
 template <class Request, class Response>
+void ask_as_broker(ControllerClient& client, const dispatch::RequestContext& context, Request request,
+                   dispatch::Reply<Response> reply) {
+  auto answered = [reply = std::move(reply)](Result<Response, client::Error> response) mutable {
+    if (response) return reply.send(*response);
+    reply.close(concat("the controller does not answer: ", response.error().to_string()));
+  };
+  client.ask<Response>(std::move(request), kForwardTimeout, std::move(answered), context.api_version);
+}
+
+template <class Request, class Response>
 void add_own_api(dispatch::ApiTable& apis, ControllerClient& client) {
   apis.add<Request, Response>(
       [&client](const dispatch::RequestContext& context, Request&& request, dispatch::Reply<Response> reply) {
-        auto answered = [reply = std::move(reply)](Result<Response, client::Error> response) mutable {
-          if (response) return reply.send(*response);
-          reply.close(concat("the controller does not answer: ", response.error().to_string()));
-        };
-        client.ask<Response>(std::move(request), kForwardTimeout, std::move(answered), context.api_version);
+        ask_as_broker(client, context, std::move(request), std::move(reply));
       });
 }
 
@@ -119,6 +125,14 @@ void add_own_change_apis(dispatch::ApiTable& apis, ControllerClient& client) {
       apis, client);
   add_own_api<protocol::DescribeQuorumRequest, protocol::DescribeQuorumResponse>(apis, client);
   add_own_api<protocol::UpdateFeaturesRequest, protocol::UpdateFeaturesResponse>(apis, client);
+}
+
+void add_own_reassignment_list(dispatch::ApiTable& apis, ControllerClient& client, ListReassignments local) {
+  apis.add<protocol::ListPartitionReassignmentsRequest, protocol::ListPartitionReassignmentsResponse>(
+      [&client, local = std::move(local)](const dispatch::RequestContext& context, auto request, auto reply) {
+        if (!request.include_nodes) return local(context, std::move(request), std::move(reply));
+        ask_as_broker(client, context, std::move(request), std::move(reply));
+      });
 }
 
 void add_forwarded_apis(dispatch::ApiTable& apis, ControllerClient& client) {

@@ -40,6 +40,18 @@ std::string refusal_text(ErrorCode error, const std::string& cluster_id) {
   }
 }
 
+void put_disk_usage(const controller::DiskUsage& usage, protocol::BrokerHeartbeatRequest& request) {
+  request.survey_id = usage.survey;
+  request.total_bytes = usage.total_bytes;
+  request.free_bytes = usage.free_bytes;
+  for (const auto& [name, bytes] : usage.logs) {
+    auto& log = request.log_sizes.emplace_back();
+    log.topic = name.topic;
+    log.partition_index = name.partition;
+    log.bytes = bytes;
+  }
+}
+
 }  // namespace
 
 void RemoteMembership::register_broker(std::function<void(Registered)> done) {
@@ -151,6 +163,7 @@ void RemoteMembership::directories_changed(std::vector<Uuid> online) {
 void RemoteMembership::report(controller::ReplicaReport replicas) {
   {
     const MutexLock lock(mutex_);
+    if (!replicas.usage) replicas.usage = std::move(replicas_.usage);
     replicas_ = std::move(replicas);
     has_news_ = true;
   }
@@ -239,6 +252,7 @@ void RemoteMembership::beat() {
     cordoned = cordoned_;
     if (sends_cordons_) request.cordoned_log_dirs = cordoned_;
     request.full_log_dirs = replicas_.full_directories;
+    if (const auto usage = std::exchange(replicas_.usage, std::nullopt)) put_disk_usage(*usage, request);
     for (const controller::LeaderlessLog& log : replicas_.leaderless) {
       auto& told = request.leaderless_logs.emplace_back();
       told.topic_id = log.topic_id;

@@ -240,6 +240,27 @@ std::string token_secret(const ConfigLayers& layers) {
   return text_if_set(layers, "delegation.token.secret.key").value_or("");
 }
 
+namespace {
+
+controller::BalancerSettings balancer_settings(const ConfigLayers& layers) {
+  controller::BalancerSettings settings;
+  settings.is_automatic = layers.text("barnabas.balance") == "auto";
+  settings.dead_ms = layers.integer("barnabas.balance.dead.ms");
+  settings.throttle = layers.integer("barnabas.balance.throttle");
+  const auto add = [&](std::string_view topic, std::string_view prefix) {
+    settings.internal_topics[std::string(topic)] =
+        static_cast<std::int16_t>(layers.integer(concat(prefix, ".replication.factor")));
+  };
+  add(kGroupMetadataTopic, "offsets.topic");
+  add(kTransactionStateTopic, "transaction.state.log");
+  add(kShareGroupStateTopic, "share.coordinator.state.topic");
+  add(kRemoteLogMetadataTopic, "rlmm.config.remote.log.metadata.topic");
+  add(layers.text("barnabas.registry.topic"), "offsets.topic");
+  return settings;
+}
+
+}  // namespace
+
 controller::ControllerConfig controller_config(const ConfigLayers& layers) {
   controller::ControllerConfig config;
   config.settings.default_partitions = integer32(layers, "num.partitions");
@@ -255,6 +276,7 @@ controller::ControllerConfig controller_config(const ConfigLayers& layers) {
   config.settings.balance_after_ms = layers.flag("auto.leader.rebalance.enable")
                                          ? layers.integer("leader.imbalance.check.interval.seconds") * 1000
                                          : 0;
+  config.settings.balancer = balancer_settings(layers);
   config.settings.tokens.secret = token_secret(layers);
   config.settings.tokens.max_lifetime_ms = layers.integer("delegation.token.max.lifetime.ms");
   config.settings.tokens.renewal_ms = layers.integer("delegation.token.expiry.time.ms");

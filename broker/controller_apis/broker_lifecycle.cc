@@ -1,5 +1,6 @@
 #include "broker/controller_apis/apis.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/controller_apis/refusals.h"
@@ -90,6 +91,13 @@ void handle_broker_heartbeat(const dispatch::RequestContext& context, const Node
     beat.replicas.leaderless.push_back({log.topic_id, log.partition_index, log.leader_epoch, log.last_epoch,
                                         log.last_epoch_start_offset, log.end_offset, log.damage_start_offset,
                                         log.damage_end_offset, log.end_offset_after_cut});
+  if (request.survey_id >= 0) {
+    constexpr std::int64_t kMaxLogBytes = std::int64_t{1} << 46;  // keeps sums from overflowing
+    beat.replicas.usage = controller::DiskUsage{request.survey_id, request.total_bytes, request.free_bytes};
+    for (auto& log : request.log_sizes)
+      beat.replicas.usage->logs[{std::move(log.topic), log.partition_index}] =
+          std::clamp<std::int64_t>(log.bytes, 0, kMaxLogBytes);
+  }
   service.controller.heartbeat(
       std::move(beat),
       [reply = std::move(reply)](controller::ApiResult<controller::HeartbeatReply> heard) mutable {

@@ -1,6 +1,28 @@
 #include "broker/replication/replica_reporter.h"
 
+#include <algorithm>
+
 namespace barnabas::broker {
+namespace {
+
+controller::DiskUsage measure_disk_usage(std::int64_t survey, const storage::LogManager& logs) {
+  controller::DiskUsage usage{.survey = survey};
+  for (const storage::DirectoryDescription& directory : logs.log_dirs().describe()) {
+    if (directory.total_bytes >= 0 && directory.usable_bytes >= 0) {
+      // Network file systems may report the largest number.
+      constexpr std::int64_t kMaxBytes = std::int64_t{1} << 52;
+      usage.total_bytes =
+          std::max<std::int64_t>(usage.total_bytes, 0) + std::min(directory.total_bytes, kMaxBytes);
+      usage.free_bytes =
+          std::max<std::int64_t>(usage.free_bytes, 0) + std::min(directory.usable_bytes, kMaxBytes);
+    }
+    for (const auto& log : directory.partitions)
+      if (log.size_bytes > 0 && !log.is_future) usage.logs[log.partition] = log.size_bytes;
+  }
+  return usage;
+}
+
+}  // namespace
 
 void ReplicaReporter::role_changed(const Partition& partition) {
   const auto log = partition.leaderless_log();
@@ -16,6 +38,11 @@ void ReplicaReporter::role_changed(const Partition& partition) {
 
 void ReplicaReporter::wake() {
   if (!is_woken_.exchange(true)) scheduler_.run_blocking(work::kReplication, [this] { report(); });
+}
+
+void ReplicaReporter::answer_survey(std::int64_t id) {
+  survey_ = id;
+  wake();
 }
 
 void ReplicaReporter::stop() {
@@ -39,6 +66,7 @@ void ReplicaReporter::report() {
       wake();
     });
   }
+  if (const std::int64_t id = survey_.exchange(-1); id >= 0) next.usage = measure_disk_usage(id, logs_);
   send_(std::move(next));
 }
 

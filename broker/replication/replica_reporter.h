@@ -1,4 +1,4 @@
-// Tells the controller about full directories, and about the logs of partitions without a leader.
+// Tells the controller about full directories, the logs of partitions without a leader, and sizes.
 #pragma once
 
 #include <functional>
@@ -24,6 +24,8 @@ class ReplicaReporter {
   void role_changed(const Partition& partition);
   // Reports soon, on the pool.
   void wake();
+  // Adds a DiskUsage to one report.
+  void answer_survey(std::int64_t id);
   // Waits for a running report; there are none afterwards.
   void stop();
 
@@ -35,7 +37,8 @@ class ReplicaReporter {
   const Send send_;
   std::atomic<bool> is_woken_ = false;
   std::atomic<bool> repeats_ = false;
-  Mutex reporting_;  // taken before mutex_
+  std::atomic<std::int64_t> survey_ = -1;  // that has no answer yet
+  Mutex reporting_;                        // taken before mutex_
   bool stopped_ GUARDED_BY(reporting_) = false;
   Mutex mutex_;
   std::map<const Partition*, controller::LeaderlessLog> leaderless_ GUARDED_BY(mutex_);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/logging.h"
+#include "controller/node_notes.h"
 
 namespace barnabas::controller {
 
@@ -25,6 +26,9 @@ ApiError VoterChanges::check_new_voter(const ReplicaKey& voter) const {
   if (quorum_.core().voters().find(voter.id) != nullptr)
     return {ErrorCode::kDuplicateVoter, concat("Node ", voter.id, " is a voter already; the voters are ",
                                                quorum_.core().voters().ids(), ".")};
+  if (is_being_removed(*replica_.latest(), voter.id) ||
+      was_removed(*replica_.latest(), voter.id, voter.directory_id))
+    return {ErrorCode::kInvalidRequest, removed_node_text(voter.id)};
   return {};
 }
 
@@ -110,7 +114,15 @@ ApiResult<VoterSet> VoterChanges::named_static_voters() const {
     }
     const auto known = replica_.latest()->controllers().find(configured.key.id);
     const Uuid directory = quorum_.core().directory_of(configured.key.id);
-    if (known == replica_.latest()->controllers().end() || directory.is_zero())
+    const bool is_absent = known == replica_.latest()->controllers().end() || directory.is_zero();
+    // It keeps its place, so that the majorities stay the same. No node has this directory.
+    if (is_absent && is_being_removed(*replica_.latest(), configured.key.id)) {
+      Voter leaving = configured;
+      leaving.key.directory_id = kDirectoryLost;
+      named = named.with(std::move(leaving));
+      continue;
+    }
+    if (is_absent)
       return refuse(ErrorCode::kInvalidUpdateVersion,
                     concat("kraft.version can be raised when all voters follow the leader; node ",
                            configured.key.id, " does not."));

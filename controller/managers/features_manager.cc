@@ -5,6 +5,7 @@
 #include "common/strings/text.h"
 #include "controller/features.h"
 #include "controller/managers/cluster_view.h"
+#include "controller/node_notes.h"
 
 namespace barnabas::controller {
 
@@ -36,6 +37,7 @@ std::string unsupported(const MetadataImage& image, const FeatureUpdate& update)
     if (std::string why = reason("Broker", id, broker->features); !why.empty()) return why;
   }
   for (const auto& [id, controller] : image.controllers()) {
+    if (was_removed(image, id, controller->incarnation_id)) continue;
     if (std::string why = reason("Controller", id, controller->features); !why.empty()) return why;
   }
   const VersionRange own = known->range;

@@ -1,8 +1,10 @@
 #include "controller/managers/registration_rules.h"
 
+#include <algorithm>
 #include <set>
 
 #include "common/strings/text.h"
+#include "controller/node_notes.h"
 
 namespace barnabas::controller {
 namespace {
@@ -45,6 +47,9 @@ ApiError check_directories(const MetadataImage& image, const BrokerDescription& 
 }  // namespace
 
 ApiError check_registration(const MetadataImage& image, const BrokerDescription& broker, bool is_alive) {
+  const auto is_removed = [&](const Uuid& identity) { return was_removed(image, broker.id, identity); };
+  if (is_removed(broker.incarnation_id) || std::ranges::any_of(broker.directories, is_removed))
+    return {ErrorCode::kInvalidRegistration, removed_node_text(broker.id)};
   const BrokerRegistration* known = image.broker(broker.id);
   if (known != nullptr && is_alive && known->incarnation_id != broker.incarnation_id) {
     return {ErrorCode::kDuplicateBrokerRegistration,

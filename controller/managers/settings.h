@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 
 namespace barnabas::controller {
@@ -11,6 +12,14 @@ struct TokenSettings {
   std::int64_t max_lifetime_ms = 604'800'000;  // delegation.token.max.lifetime.ms
   std::int64_t renewal_ms = 86'400'000;        // delegation.token.expiry.time.ms
   std::int64_t check_after_ms = 3'600'000;     // delegation.token.expiry.check.interval.ms
+};
+
+struct BalancerSettings {
+  bool is_automatic = false;         // barnabas.balance
+  std::int64_t dead_ms = 900'000;    // barnabas.balance.dead.ms
+  std::int64_t throttle = 50 << 20;  // barnabas.balance.throttle
+  // The replication factors that this node's settings give them.
+  std::map<std::string, std::int16_t> internal_topics;
 };
 
 // Kafka's defaults.
@@ -28,6 +37,7 @@ struct ControllerSettings {
   // leader.imbalance.check.interval.seconds; 0 without auto.leader.rebalance.enable
   std::int64_t balance_after_ms = 300'000;
   TokenSettings tokens;
+  BalancerSettings balancer;
 };
 
 }  // namespace barnabas::controller

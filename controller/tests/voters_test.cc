@@ -243,6 +243,63 @@ TEST(VotersTest, ALeaderThatIsRemovedHandsOver) {
   EXPECT_EQ(all.voters(last), concat(last));
 }
 
+ApiResult<balance::ChangeReply> remove_node(Controllers& all, std::int32_t node) {
+  return all.at(all.leader()).balancer().change({.change = balance::Change::kRemove, .node = node});
+}
+
+TEST(VotersTest, TheNextControllerEndsTheRemovalOfTheActiveOne) {
+  Controllers all;
+  all.start_three();
+  ASSERT_TRUE(remove_node(all, 1));
+  all.run(5'000);
+  ASSERT_GT(all.leader(), 1);
+  ActiveController& leader = all.at(all.leader());
+  EXPECT_EQ(all.voters(all.leader()), "2, 3");
+  EXPECT_TRUE(leader.balancer().status().changes.empty());
+  EXPECT_EQ(leader.balancer().status().nodes.size(), 2u);
+  EXPECT_TRUE(was_removed(*all.at(1).image(), 1, all.key(1).directory_id));
+  EXPECT_EQ(leader.voters().check_new_voter(all.key(1)).code, ErrorCode::kInvalidRequest);
+  all.lose_disk(1);
+  all.start(1, Node::Voters::kOfOthers, {2, 3});
+  all.run(3'000);
+  EXPECT_EQ(leader.quorum().describe().voters.size(), 3u) << "An empty node may take the id";
+}
+
+TEST(VotersTest, NeitherRemovalNorStopMayCostTheMajority) {
+  Controllers all;
+  all.start_three();
+  EXPECT_TRUE(all.at(1).balancer().status().nodes[1].stop_risks.empty());
+  all.stop(3);
+  all.run(10);
+  all.at(1).balancer().ask_for_sizes();
+  all.run(1'600);
+  ASSERT_FALSE(all.at(1).balancer().awaits_sizes());
+  const auto nodes = all.at(1).balancer().status().nodes;
+  EXPECT_EQ(nodes[1].stop_risks.size(), 1u);
+  EXPECT_FALSE(nodes[2].is_alive);
+  EXPECT_FALSE(remove_node(all, 2));
+  ASSERT_TRUE(remove_node(all, 3));
+  all.run(1'000);
+  EXPECT_EQ(all.voters(1), "1, 2");
+}
+
+TEST(VotersTest, AFixedVoterIsRemovedAlthoughTheLeaderHasNeverSeenIt) {
+  Controllers all;
+  all.start(1, Node::Voters::kConfigured, {2, 3});
+  all.start(2, Node::Voters::kConfigured, {1, 3});
+  all.start(3, Node::Voters::kConfigured, {1, 2});
+  all.run(6'000);
+  for (const std::int32_t id : {1, 2, 3}) all.stop(id);
+  all.start(1, Node::Voters::kConfigured, {2, 3});
+  all.start(2, Node::Voters::kConfigured, {1, 3});
+  all.run(8'000);
+  ASSERT_GT(all.leader(), 0);
+  ASSERT_TRUE(remove_node(all, 3));
+  all.run(2'000);
+  EXPECT_EQ(all.at(1).quorum().describe().voters.size(), 2u);
+  EXPECT_TRUE(was_ever_removed(*all.at(2).image(), 3));
+}
+
 TEST(VotersTest, AVoterThatLostItsDiskIsReplacedByItself) {
   Controllers all;
   all.start_three();

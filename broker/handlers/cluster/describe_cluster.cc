@@ -7,6 +7,7 @@
 #include "broker/refuse_request.h"
 #include "common/strings/text.h"
 #include "controller/features.h"
+#include "controller/node_notes.h"
 #include "protocol/error_code.h"
 
 namespace barnabas::broker {
@@ -57,6 +58,7 @@ void add_controllers(DescribeClusterResponse& response, const MetadataImage& ima
                      const AdminService& service, const dispatch::ClientConnection& client) {
   response.controller_id = image.controller_id();
   for (const auto& [id, controller] : image.controllers()) {
+    if (controller::was_removed(image, id, controller->incarnation_id)) continue;
     for (const auto& endpoint : controller->endpoints) {
       if (endpoint.listener != client.listener) continue;
       auto& added = response.brokers.emplace_back();

@@ -1,0 +1,65 @@
+#include "controller/balance/automation.h"
+
+#include <algorithm>
+
+#include "common/strings/text.h"
+#include "controller/balance/planning.h"
+
+namespace barnabas::controller::balance {
+
+bool is_auto_on(const Situation& now, std::int64_t wall_ms) {
+  const auto mode = now.dynamic("barnabas.balance");
+  return (mode ? *mode == "auto" : now.settings.balancer.is_automatic) && now.image->brokers().size() > 1 &&
+         wall_ms >= noted_fact(*now.image, kPausedUntil).value_or(0);
+}
+
+Intents intents_for_brokers(const Situation& now) {
+  Intents intents;
+  const auto is_new = [&now](std::int32_t id) { return !noted_fact(*now.image, concat("filled ", id)); };
+  if (!now.intends(Change::kRebalance) && std::ranges::any_of(now.usable, is_new))
+    intents.push_back({Change::kRebalance, true});
+  // So many failures are rather those of a network, and their replicas would overload the others.
+  if (2 * now.down_ms.size() >= now.image->brokers().size()) return intents;
+  for (const auto& [id, down_ms] : now.down_ms)
+    if (down_ms >= now.dynamic_or("barnabas.balance.dead.ms", now.settings.balancer.dead_ms) &&
+        !now.intends(Change::kRestore, id) && !now.intends(Change::kRemove, id))
+      intents.push_back({Change::kRestore, true, id});
+  return intents;
+}
+
+bool has_filling_disk(const Situation& now) {
+  return std::ranges::any_of(now.image->brokers(), [&now](const auto& broker) {
+    const DiskUsage* usage = now.survey.usage_of(broker.first);
+    return usage != nullptr && usage->free_bytes >= 0 && usage->free_bytes < usage->total_bytes / 5;
+  });
+}
+
+void note_filled(const MetadataImage& image, std::int32_t broker, bool is_filled, MetadataRecords& records) {
+  put_note(image, kFactNotes, concat("filled ", broker),
+           is_filled ? std::optional<std::string>("1") : std::nullopt, records);
+}
+
+// Nothing grows to two brokers: with min.insync.replicas=2, the stop of either would then end all writes.
+MetadataRecords grow_internal_topics(const Situation& now) {
+  MetadataRecords records;
+  const MetadataImage& image = *now.image;
+  const std::size_t brokers = image.brokers().size();
+  if (brokers < 2 || brokers > kInternalReplicas || image.broker(now.controller) == nullptr) return records;
+  for (const auto& [name, setting] : now.settings.balancer.internal_topics) {
+    const auto topic = image.topic(name);
+    if (!topic || topic->partition(0) == nullptr) continue;
+    const Intent intent{Change::kFactor, true, -1, std::min<std::int16_t>(setting, kInternalReplicas),
+                        topic->id};
+    const std::int64_t replicas = std::ssize(final_replicas(*topic->partition(0)));
+    const std::string key = concat("capped ", topic->id);
+    const bool is_capped =
+        replicas < intent.factor && (replicas + 1 == std::ssize(image.brokers()) || noted_fact(image, key));
+    const bool waits = is_capped && brokers < kInternalReplicas;
+    put_note(image, kFactNotes, key, waits ? std::optional<std::string>("1") : std::nullopt, records);
+    if (is_capped && !waits && !image.config({kNoteType, kChangeNotes}, intent.key()))
+      intent.store(image, records);
+  }
+  return records;
+}
+
+}  // namespace barnabas::controller::balance

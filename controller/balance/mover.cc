@@ -1,0 +1,116 @@
+#include "controller/balance/mover.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "common/strings/text.h"
+#include "controller/balance/moves.h"
+#include "controller/balance/throttles.h"
+
+namespace barnabas::controller::balance {
+
+namespace {
+
+constexpr std::size_t kMaxRunningMoves = 50;
+// Moves that copy nothing end at once.
+constexpr std::size_t kMaxMovesPerStep = 1'000;
+constexpr std::int64_t kPlanAgainMs = 2'000;  // plus 1 ms for each partition
+constexpr std::int64_t kStallMs = 30'000;
+constexpr std::int64_t kStallWithoutSizesMs = 600'000;
+
+}  // namespace
+
+void Mover::adopt(const Situation& now, PlannedMoves planned, bool is_requested, std::int64_t now_ms) {
+  waiting_.assign(std::make_move_iterator(planned.moves.begin()),
+                  std::make_move_iterator(planned.moves.end()));
+  unplaced_ = std::move(planned.unplaced);
+  const auto restarts = [&now](const auto& down) {
+    return now.is_restarting(down.first) && !now.intends(Change::kRestore, down.first);
+  };
+  is_whole_ = running_moves(now).empty() && (is_requested || std::ranges::none_of(now.down_ms, restarts));
+  is_discarded_ = false;
+  next_plan_ms_ = now_ms + kPlanAgainMs + static_cast<std::int64_t>(now.image->partition_count());
+}
+
+void Mover::discard() {
+  waiting_.clear();
+  unplaced_.clear();
+  is_whole_ = false;
+  is_discarded_ = true;
+}
+
+bool Mover::needs_plan(std::int64_t now_ms) const {
+  // Moves that are stuck must not hold up the others.
+  const bool is_idle = running_ == 0 || now_ms - progress_ms_ > kStallMs;
+  return is_discarded_ || (waiting_.empty() && is_idle && now_ms >= next_plan_ms_);
+}
+
+void Mover::start_waiting(const Situation& now, std::vector<Move>& running, MetadataRecords& records) {
+  auto move = waiting_.begin();
+  while (move != waiting_.end() && running.size() < kMaxRunningMoves && records.size() < kMaxMovesPerStep) {
+    const MoveStart start = start_move(now, *move, records);
+    if (start == MoveStart::kRuns) running.push_back(*move);
+    if (start == MoveStart::kIsOutdated) is_whole_ = false;
+    move = start == MoveStart::kMustWait ? std::next(move) : waiting_.erase(move);
+  }
+}
+
+MetadataRecords Mover::advance(const Situation& now, std::int64_t now_ms) {
+  MetadataRecords records;
+  std::vector<Move> running;
+  for (Move& move : running_moves(now)) {
+    if (has_lost_target(now, move) && revert_move(now, move, records))
+      is_whole_ = false;
+    else if (!complete_move(now, move, records))
+      running.push_back(std::move(move));
+  }
+  start_waiting(now, running, records);
+  note_moves(now, running, records);
+  throttle_moves(now, running, records);
+  std::int64_t bytes = 0;
+  for (const Move& move : running) bytes += now.survey.bytes_left(move, *now.partition_of(move));
+  if (!records.empty() || running.size() != running_ || bytes < fewest_bytes_ ||
+      (fewest_bytes_ == 0 && bytes > 0)) {
+    fewest_bytes_ = bytes;
+    progress_ms_ = now_ms;
+  }
+  if (running.empty() && running_ > 0) retry_soon();
+  running_ = running.size();
+  return records;
+}
+
+std::string Mover::stall(const Situation& now, const Move& move, std::int64_t now_ms) const {
+  const PartitionImage& partition = *now.partition_of(move);
+  const NodeIds behind = all_but(move.to, partition.isr);
+  const std::int32_t broker = behind.empty() ? move.to.front() : behind.front();
+  const bool has_sizes =
+      now.survey.usage_of(broker) != nullptr && now.survey.usage_of(partition.leader) != nullptr;
+  if (running_ == 0 || now_ms - progress_ms_ < (has_sizes ? kStallMs : kStallWithoutSizesMs)) return {};
+  const std::string text = concat("The replicas on broker ", broker, " do not catch up. ");
+  if (throttle_of(now) == 0) return text + "See its log and its free space.";
+  if (has_users_rate(*now.image, broker))
+    return text + "Raise follower.replication.throttled.rate if it is below the write rate.";
+  return concat(text, "Raise the throttle of ", throttle_of(now),
+                " bytes per second if it is below the write rate.");
+}
+
+ChangeStatus Mover::progress(const Situation& now, const Intent& intent, std::int64_t now_ms) const {
+  ChangeStatus status;
+  for (const Move& move : running_moves(now)) {
+    if (!intent.concerns(move)) continue;
+    ++status.moves_left;
+    status.bytes_left += now.survey.bytes_left(move, *now.partition_of(move));
+    if (status.obstacle.empty()) status.obstacle = obstacle_of(now, move);
+    if (status.obstacle.empty()) status.obstacle = stall(now, move, now_ms);
+  }
+  for (const Move& move : waiting_) {
+    if (!intent.concerns(move)) continue;
+    if (++status.moves_left == 1) status.obstacle = obstacle_of(now, move);
+    status.bytes_left += move.bytes;
+  }
+  if (const auto found = unplaced_.find(intent.key()); found != unplaced_.end() && status.moves_left == 0)
+    status.obstacle = found->second;
+  return status;
+}
+
+}  // namespace barnabas::controller::balance
