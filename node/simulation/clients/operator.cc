@@ -1,6 +1,7 @@
 // Changes the cluster during a round. Each request goes to any broker, also to one that starts or stops.
 #include <algorithm>
 
+#include "controller/balance/changes.h"
 #include "node/simulation/clients/requests.h"
 #include "node/simulation/clients/workload.h"
 #include "protocol/messages/add_raft_voter_request.h"
@@ -17,6 +18,8 @@
 #include "protocol/messages/delete_topics_response.h"
 #include "protocol/messages/describe_configs_request.h"
 #include "protocol/messages/describe_configs_response.h"
+#include "protocol/messages/list_partition_reassignments_request.h"
+#include "protocol/messages/list_partition_reassignments_response.h"
 #include "protocol/messages/remove_raft_voter_request.h"
 #include "protocol/messages/remove_raft_voter_response.h"
 
@@ -44,6 +47,8 @@ class Operator final : public Workload {
                                   {"change_setting", &Operator::change_setting},
                                   {"elect", &Operator::elect},
                                   {"throttle", &Operator::throttle}};
+    if (plan_.brokers.size() > 1 && dice_.one_in(2))
+      all.insert(all.end(), 3, {"change_nodes", &Operator::change_nodes});
     if (plan_.disks > 1) all.push_back({"move_to_disk", &Operator::move_to_disk});
     if (plan_.has_changing_voters) all.insert(all.end(), 5, {"change_voter", &Operator::change_voter});
     operations_ = dice_.sample(all, dice_.pick<std::size_t>({1, 2, 3, 5, all.size()}));
@@ -57,6 +62,7 @@ class Operator final : public Workload {
 
   // Reads the registers on every broker. A last topic shows that a broker knows all earlier changes.
   void finish() override {
+    if (has_used_planner_) require_ended_changes();
     const auto knows_all = [this](int node) {
       return std::ranges::any_of(client_.describe(node),
                                  [](const auto& one) { return one.first.topic == "last"; });
@@ -68,7 +74,7 @@ class Operator final : public Workload {
       for (const Uuid& id : renewed_) shown[existence_of(id)] = "no";
       for (const auto& [partition, state] : client_.describe(node)) {
         shown[existence_of(partition.topic_id)] = "yes";
-        shown[concat("the replicas of ", partition)] = text_of(state.replica_nodes);
+        if (!has_used_planner_) shown[concat("the replicas of ", partition)] = text_of(state.replica_nodes);
         shown["the last partition of " + partition.topic] = concat(partition.number);
       }
       protocol::DescribeConfigsRequest request;
@@ -158,6 +164,56 @@ class Operator final : public Workload {
                                                           text_of(*wanted.replicas), request, 0);
   }
 
+  // A round keeps its nodes, so a removal is only planned.
+  void change_nodes() {
+    using enum controller::balance::Change;
+    const auto kind = dice_.pick({kRebalance, kRebalance, kFactor, kFactor, kCancel, kThrottle, kRemove});
+    protocol::AlterPartitionReassignmentsRequest request;
+    request.change = std::to_underlying(kind);
+    request.is_dry_run = kind == kRemove;
+    request.node_id = dice_.element(plan_.nodes);
+    request.topic = dice_.pick({kPlain, kKeyed});
+    request.replication_factor = static_cast<std::int16_t>(
+        dice_.between(plan_.is_redundant ? plan_.copies() : 1, plan_.brokers.size()));
+    request.throttle = dice_.pick({-1, 0, 200'000});
+    note_detail(concat("The operator asks for the change ", static_cast<int>(kind), " with ", request.topic,
+                       " and the factor ", request.replication_factor));
+    has_used_planner_ = true;
+    // The controller may refuse it, for example while a broker is down.
+    const auto response =
+        client_.exchange<protocol::AlterPartitionReassignmentsResponse>(client_.any_broker(), request, 0);
+    if (response.move_count > 0 && !request.is_dry_run)
+      reach(kind == kCancel ? "cancelled_moves" : "planned_moves");
+  }
+
+  // throttle() sets only "*", and a rate for the whole cluster.
+  void require_ended_changes() {
+    constexpr std::int8_t kSetForBroker = 2;
+    protocol::ListPartitionReassignmentsRequest list;
+    list.include_nodes = true;
+    const auto status =
+        client_.ask<protocol::ListPartitionReassignmentsResponse>(client_.any_broker(), list, 0);
+    if (!status.changes.empty()) throw Setback{"a change has not ended. " + status.changes[0].obstacle};
+    if (!status.topics.empty()) throw Setback{status.topics[0].name + " is still moving"};
+    for (const int node : plan_.brokers) {
+      protocol::DescribeConfigsRequest request;
+      const auto add = [&request](Resource type, const std::string& name, const char* key) {
+        request.resources.emplace_back().resource_type = std::to_underlying(type);
+        request.resources.back().resource_name = name;
+        request.resources.back().configuration_keys = std::vector<std::string>{key};
+      };
+      add(Resource::kBroker, concat(node), "follower.replication.throttled.rate");
+      for (const auto& [partition, state] : client_.describe(node))
+        if (partition.number == 0)
+          add(Resource::kTopic, partition.topic, "follower.replication.throttled.replicas");
+      const auto response = client_.ask<protocol::DescribeConfigsResponse>(node, request, 4);
+      for (const auto& resource : response.results)
+        for (const auto& one : resource.configs)
+          if (one.config_source == kSetForBroker || one.value.value_or("").contains(':'))
+            throw Setback{concat(resource.resource_name, " keeps ", one.name)};
+    }
+  }
+
   void change_setting() {
     const std::string topic = dice_.pick({kPlain, kKeyed});
     const auto& row = dice_.element(kTopicValues);
@@ -232,6 +288,7 @@ class Operator final : public Workload {
   std::vector<Operation> operations_;
   const Ids lasting_voters_ = dice_.sample(plan_.controllers, plan_.is_redundant ? 3 : 0);
   std::vector<Uuid> renewed_;
+  bool has_used_planner_ = false;  // Then the controller chooses replicas, too.
 };
 
 }  // namespace
