@@ -118,7 +118,8 @@ balance::Balancer& ActiveController::balancer() {
     balancer_epoch_ = quorum_.core().epoch();
     balancer_ = std::make_unique<balance::Balancer>(balance::Balancer::Environment{
         config_, clock_, replica_, quorum_, voters_, brokers_,
-        [this](MetadataRecords records) { return append(std::move(records)); }, is_cordoned_});
+        [this](MetadataRecords records) { return append(std::move(records)); }, is_cordoned_,
+        [this](std::int32_t id) { return sick_.set_aside_for(id); }});
   }
   return *balancer_;
 }
