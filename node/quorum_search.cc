@@ -110,7 +110,8 @@ Result<void, std::string> find_founder(broker::SharedParts& shared, const Nodes&
     // The first node starts before the names of the others exist, and must not wait for DNS.
     const bool may_be_own = !is_first || node.address.host == quorum.front().address.host ||
                             network::numeric_address(node.address.host, node.address.port);
-    if (may_be_own && broker::is_own_listener(node.address, shared.listeners, shared.identity.host_name)) {
+    if (may_be_own && broker::is_own_listener(node.address, shared.listeners, shared.identity.host_name,
+                                              quorum.size() == 1)) {
       is_first |= &node == &quorum.front();
       continue;
     }

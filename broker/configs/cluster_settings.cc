@@ -40,7 +40,7 @@ Result<std::vector<ControllerLocation::Node>, std::string> quorum_nodes(
 }
 
 bool is_own_listener(const client::Address& node, const ListenerSettings& listeners,
-                     const std::string& host_name) {
+                     const std::string& host_name, bool is_only_entry) {
   const auto has_port = [&node](const ListenerEndpoint& own) { return own.port == node.port; };
   if (std::ranges::none_of(listeners.controller, has_port) &&
       std::ranges::none_of(listeners.advertised_controller, has_port))
@@ -56,7 +56,8 @@ bool is_own_listener(const client::Address& node, const ListenerSettings& listen
   const auto is_beside = [&node](const ListenerEndpoint& own) {
     return own.host.starts_with("127.") && node.host.starts_with("127.") && own.host != node.host;
   };
-  if (!listeners.controller.empty() && std::ranges::all_of(listeners.controller, is_beside)) return false;
+  if (!is_only_entry && !listeners.controller.empty() && std::ranges::all_of(listeners.controller, is_beside))
+    return false;
   const auto addresses = network::resolve_for_connecting(node.host, node.port);
   return addresses && std::ranges::any_of(*addresses, network::is_of_this_machine);
 }

@@ -21,8 +21,9 @@ bool is_controller(const ConfigLayers& layers);
 Result<std::vector<ControllerLocation::Node>, std::string> quorum_nodes(
     const ConfigLayers& layers, const std::vector<controller::Voter>& voters);
 // Whether `node` is one of this node's own controller listeners. May ask for the address of the name.
+// The only entry of a list may be any address of this machine, also one at which the node does not listen.
 bool is_own_listener(const client::Address& node, const ListenerSettings& listeners,
-                     const std::string& host_name);
+                     const std::string& host_name, bool is_only_entry = false);
 // Without the broker's identity.
 RemoteMembership::Settings membership_settings(const ConfigLayers& layers);
 FetcherSettings fetcher_settings(const ConfigLayers& layers, std::int32_t broker_id);

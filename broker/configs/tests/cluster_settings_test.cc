@@ -27,6 +27,7 @@ TEST(ClusterSettings, KnowsItsOwnAddressInTheBootstrapServers) {
   bound.controller.front().host = "127.0.0.2";
   EXPECT_TRUE(is_own_listener({"127.0.0.2", 9093}, bound, "kafka-0"));
   EXPECT_FALSE(is_own_listener({"127.0.0.3", 9093}, bound, "kafka-0"));
+  EXPECT_TRUE(is_own_listener({"127.0.0.1", 9093}, bound, "kafka-0", true)) << "a sole node";
 }
 
 }  // namespace
