@@ -5,6 +5,7 @@
 
 #include "client/admin/health.h"
 #include "common/encoding/text_encoding.h"
+#include "common/strings/byte_amount.h"
 #include "common/strings/text.h"
 #include "services/doctor/wording.h"
 
@@ -14,8 +15,7 @@ namespace {
 constexpr std::int64_t kMiB = 1 << 20;
 
 std::string size_text(std::int64_t bytes) {
-  if (bytes < 10 * kMiB) return concat(bytes / 1024, " KiB");
-  return bytes < 10'240 * kMiB ? concat(bytes / kMiB, " MiB") : concat(bytes / kMiB / 1024, " GiB");
+  return byte_amount_text(bytes);
 }
 
 // A dead broker explains more than a slow one, so those come first.
