@@ -7,7 +7,6 @@
 
 #include "common/strings/byte_amount.h"
 #include "common/strings/letter_case.h"
-#include "tools/admin/topics.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/call.h"
 
@@ -120,26 +119,18 @@ struct ChangeOutcome {
   int exit_code = 0;
 };
 
-// False also if the plan may not list all moves of the change: a note tells of those that were running
-// before.
-bool has_made_all_moves(AdminClient& admin, const MovePlan& plan) {
-  if (plan.move_count != std::ssize(plan.moves) || !plan.notes.empty()) return false;
-  std::map<TopicPartition, Brokers> placed;
-  for (const Topic& topic : list_topics(admin, true))
-    for (const Partition& partition : topic.partitions)
-      placed[{topic.name, partition.index}] = partition.replicas;
-  return std::ranges::all_of(plan.moves, [&placed](const auto& one) {
-    return placed[{one.topic, one.partition}] == one.new_replicas;
-  });
-}
-
-// The controller forgets a change that has ended, so only the cluster shows whether it was completed.
+// For a change that has ended, and that the controller has therefore forgotten.
 bool has_reached_goal(AdminClient& admin, NodeChange change, const MovePlan& plan, const NodeReport& report) {
-  if (change.kind == NodeChange::Kind::kRemove)
-    return std::ranges::count(report.nodes, change.node, &NodeReport::NodeStatus::node_id) == 0;
+  // A removal outlasts a cancellation once the node has lost its vote.
+  if (report.cancel_count != plan.cancel_count)
+    return change.kind == NodeChange::Kind::kRemove &&
+           std::ranges::count(report.nodes, change.node, &NodeReport::NodeStatus::node_id) == 0;
+  if (change.kind != NodeChange::Kind::kSetReplicas) return true;
+  // Another factor may have replaced this one. The plan also has the topic's moves for other changes.
   change.is_dry_run = true;
-  // Writes during a long rebalance can make further moves worthwhile.
-  return admin.call(client::change_nodes(change)).move_count == 0 || has_made_all_moves(admin, plan);
+  const MovePlan rest = admin.call(client::change_nodes(change));
+  return std::ranges::all_of(
+      rest.moves, [](const auto& one) { return one.old_replicas.size() == one.new_replicas.size(); });
 }
 
 ChangeOutcome await_node_change(AdminClient& admin, NodeWatch& watch, const NodeChange& change,
@@ -154,8 +145,7 @@ ChangeOutcome await_node_change(AdminClient& admin, NodeWatch& watch, const Node
     const auto own = std::ranges::find_if(report.changes, is_own);
     if (own == report.changes.end()) {
       if (has_reached_goal(admin, change, plan, report)) return {"DONE", "Done."};
-      return {"CANCELED", "The change was canceled, or the cluster has changed and needs it again.",
-              kExitCanceled};
+      return {"CANCELED", "The change was canceled or replaced.", kExitCanceled};
     }
     watch.show(progress_text(*own));
     const auto now = std::chrono::steady_clock::now();

@@ -92,6 +92,15 @@ def test_a_rebalance_is_previewed_canceled_and_completed(three, stack):
     assert (again["moves_count"], again["outcome"]) == (0, "DONE")
 
 
+def test_a_replaced_factor_is_not_reported_as_done(three, stack):
+    fill(three, [1])
+    waiting = begin(three.address, f"topic set-replicas orders -r 2 {SLOW}")
+    stack.callback(waiting.kill)
+    assert "set-replicas orders to 2" in waiting.stderr.readline()
+    assert answer(three.address, "topic set-replicas orders -r 3 --throttle 0")["outcome"] == "DONE"
+    assert "replaced" in end(waiting, CANCELED)[0]
+
+
 def test_a_command_outlasts_the_controller_that_is_its_bootstrap_server(three, stack):
     active = calls.quorum(three.address)["LeaderId"]
     first, other = three.brokers[active - 1], three.addresses[active % 3]
