@@ -32,6 +32,12 @@ constexpr std::int64_t kAutomaticPauseMs = 3'600'000;
 // Brokers delete the files of moved replicas only after a while.
 constexpr std::int64_t kReliefAfterMoveMs = 300'000;
 
+constexpr const char* kCancelCount = "cancellations";
+
+std::int64_t cancel_count_of(const Situation& now) {
+  return noted_fact(*now.image, kCancelCount).value_or(0);
+}
+
 }  // namespace
 
 // --- what it knows ---
@@ -105,7 +111,7 @@ void Balancer::take_report(std::int32_t broker, const ReplicaReport& report) {
 
 ClusterStatus Balancer::status() {
   const Situation now = situation();
-  ClusterStatus all{describe_nodes(now), {}};
+  ClusterStatus all{describe_nodes(now), {}, cancel_count_of(now)};
   for (const Intent& intent : now.intents) {
     ChangeStatus& one = all.changes.emplace_back(mover_.progress(now, intent, now_ms()));
     one.command = {.change = intent.change > Change::kThrottle ? Change::kRebalance : intent.change,
@@ -133,7 +139,7 @@ ApiResult<ChangeReply> Balancer::begin(const ChangeCommand& command) {
   Situation now = situation();
   if (command.change == Change::kRemove && !is_known_node(now, command.node) &&
       was_ever_removed(*now.image, command.node))
-    return ChangeReply{{}, {concat("Node ", command.node, " was removed already.")}};
+    return ChangeReply{{}, {concat("Node ", command.node, " was removed already.")}, cancel_count_of(now)};
   auto made = intent_of(now, command);
   if (!made) return unexpected(std::move(made.error()));
   Intent& intent = *made;
@@ -149,6 +155,7 @@ ApiResult<ChangeReply> Balancer::begin(const ChangeCommand& command) {
   ChangeReply reply;
   for (const Move& move : planned.moves)
     if (intent.concerns(move)) reply.moves.push_back(move);
+  reply.cancel_count = cancel_count_of(now);
   reply.notes = remarks_on(now, intent, reply.moves);
   if (const auto found = planned.unplaced.find(intent.key()); found != planned.unplaced.end()) {
     if (intent.change != Change::kRebalance)
@@ -194,6 +201,8 @@ ApiResult<ChangeReply> Balancer::cancel(bool is_dry_run) {
     }
   }
   if (is_dry_run) return reply;
+  if (!now.intents.empty())
+    put_note(*now.image, kFactNotes, kCancelCount, concat(cancel_count_of(now) + 1), records);
   note_moves(now, continuing, records);
   throttle_moves(now, continuing, records);
   put_note(*now.image, kFactNotes, kChosenThrottle, std::nullopt, records);

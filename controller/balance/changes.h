@@ -44,6 +44,7 @@ struct Move {
 struct ChangeReply {
   std::vector<Move> moves;
   std::vector<std::string> notes;
+  std::int64_t cancel_count = 0;
 };
 
 struct NodeStatus {
@@ -75,6 +76,7 @@ struct ChangeStatus {
 struct ClusterStatus {
   std::vector<NodeStatus> nodes;
   std::vector<ChangeStatus> changes;
+  std::int64_t cancel_count = 0;
 };
 
 }  // namespace barnabas::controller::balance

@@ -216,6 +216,9 @@ TEST_F(BalancerTest, CancelRevertsOnlyItsOwnMoves) {
   EXPECT_TRUE(is_moving(partition("other")));
   EXPECT_FALSE(is_being_removed(*image(), 2));
   EXPECT_FALSE(image()->config(of_broker("3"), kRate));
+  EXPECT_EQ(status().cancel_count, 1);
+  EXPECT_TRUE(ask({.change = Change::kCancel}));
+  EXPECT_EQ(ask({.change = Change::kRebalance, .is_dry_run = true})->cancel_count, 1) << "Nothing ran";
 }
 
 TEST_F(BalancerTest, CancelKeepsANewReplicaThatAloneIsInSync) {

@@ -36,6 +36,7 @@ void put_planned_moves(const controller::balance::ChangeReply& plan,
                        AlterPartitionReassignmentsResponse& response) {
   constexpr std::size_t kMaxListedMoves = 1'000;
   response.move_count = static_cast<std::int32_t>(plan.moves.size());
+  response.cancel_count = plan.cancel_count;
   response.notes = plan.notes;
   for (const controller::balance::Move& move : plan.moves) {
     response.bytes_to_copy += move.bytes;
@@ -72,6 +73,7 @@ void serve_node_change(const AdminService& service, const AlterPartitionReassign
 
 void put_cluster_status(const controller::balance::ClusterStatus& status,
                         ListPartitionReassignmentsResponse& response) {
+  response.cancel_count = status.cancel_count;
   for (const controller::balance::NodeStatus& node : status.nodes) {
     auto& listed = response.nodes.emplace_back();
     listed.node_id = node.id;
