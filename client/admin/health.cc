@@ -28,9 +28,12 @@ ClusterHealth health_of(const protocol::DescribeClusterResponse& cluster, const 
     health.all_nodes.insert(broker.broker_id);
     if (broker.is_fenced) health.nodes_down.insert(broker.broker_id);
   }
+  bool has_lost_node = !health.nodes_down.empty();
   for (const auto& [voter, silent_ms] : silent) {
-    health.all_nodes.insert(voter);
+    if (!health.all_nodes.insert(voter).second) continue;  // a broker is down only if it is fenced
     health.nodes_down.insert(voter);
+    // A voter that has not fetched yet may be started only once the others are healthy.
+    has_lost_node = has_lost_node || silent_ms >= 0;
   }
   for (const Topic& topic : topics) {
     for (const Partition& partition : topic.partitions) {
@@ -40,7 +43,7 @@ ClusterHealth health_of(const protocol::DescribeClusterResponse& cluster, const 
     }
   }
   if (!health.leaderless.empty()) health.reasons.emplace_back("leaderless_partitions");
-  if (!health.nodes_down.empty()) health.reasons.emplace_back("nodes_down");
+  if (has_lost_node) health.reasons.emplace_back("nodes_down");
   if (!health.under_replicated.empty()) health.reasons.emplace_back("under_replicated_partitions");
   return health;
 }

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "client/admin/health.h"
+
 namespace barnabas::services::doctor {
 namespace {
 
@@ -25,6 +27,15 @@ TEST(Upkeep, ACertificateIsJudgedByItsRoleAndItsLife) {
   EXPECT_EQ(severity(Role::kOwn, 16, 8), "none");
   EXPECT_EQ(severity(Role::kIssuer, 8000, -1), "warning");
   EXPECT_EQ(severity(Role::kTrusted, 8000, -1), "note");
+}
+
+TEST(Upkeep, AVoterThatHasYetToStartLeavesTheClusterHealthy) {
+  protocol::DescribeClusterResponse described;
+  described.brokers.emplace_back().broker_id = 1;
+  const client::ClusterHealth starting = client::health_of(described, {}, {{1, 11'000}, {3, -1}});
+  EXPECT_TRUE(starting.reasons.empty());
+  EXPECT_EQ(starting.nodes_down, std::set{3});
+  EXPECT_EQ(client::health_of(described, {}, {{3, 11'000}}).reasons.at(0), "nodes_down");
 }
 
 TEST(Upkeep, MixedVersionsAreANote) {
