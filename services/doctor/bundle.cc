@@ -31,15 +31,19 @@ bool has_bundled_text(const Json& object, std::string_view name, std::string_vie
   return found != nullptr && *found == text;
 }
 
+void cut_bundled_evidence(Json& finding, std::string_view check, std::string_view from) {
+  const std::string* evidence = json::text_member(finding, "evidence");
+  if (evidence != nullptr && has_bundled_text(finding, "check", check))
+    finding["evidence"] = evidence->substr(0, evidence->find(from));
+}
+
 void clean_for_bundle(Json& value) {
   if (value.is_string()) value = without_url_secrets(value.get<std::string>());
   if (value.is_object()) {
     for (const char* name : {"kind", "metadata", "cluster_id", "synonyms"}) value.erase(name);
     if (has_bundled_text(value, "name", "barnabas.remote.access.key.id")) value["value"] = nullptr;
-    if (has_bundled_text(value, "check", "hot-partition")) {
-      const std::string evidence = report::text_in(value, "evidence");
-      value["evidence"] = evidence.substr(0, evidence.find(kBeforeKeys));
-    }
+    cut_bundled_evidence(value, "hot-partition", kBeforeKeys);
+    cut_bundled_evidence(value, "invalid-records", kBeforeReason);
   }
   if (value.is_structured())
     for (Json& inner : value) clean_for_bundle(inner);

@@ -63,7 +63,7 @@ struct Mistake {
 
 std::string reason_text(const ClientEvent& event) {
   if (event.detail.empty()) return {};
-  return concat(" Its reason: ", event.detail, event.detail.ends_with('.') ? "" : ".");
+  return concat(kBeforeReason, event.detail, event.detail.ends_with('.') ? "" : ".");
 }
 
 bool is_about_size(const ClientEvent& event) {

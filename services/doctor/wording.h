@@ -10,6 +10,8 @@ namespace barnabas::services::doctor {
 inline constexpr std::int64_t kMinuteMs = 60'000;
 // In the evidence of a hot partition, keys of records follow these words. A bundle ends the text here.
 inline constexpr std::string_view kBeforeKeys = " Of its last ";
+// Likewise for invalid records, whose reason can quote a part of them.
+inline constexpr std::string_view kBeforeReason = " Its reason: ";
 
 // "1 replica", "2 replicas".
 std::string counted(std::int64_t count, std::string_view noun);

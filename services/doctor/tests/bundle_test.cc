@@ -17,7 +17,13 @@ report::Reply reply_with_planted_secrets(const std::string& target) {
     skew.of_partition = skew.of_topic = 100;
     const Finding hot = hot_partition({"t"}, skew, 0, keys);
     EXPECT_TRUE(hot.evidence.contains("planted"));
-    return {200, to_text({{"check", hot.check}, {"evidence", hot.evidence}})};
+    const Finding invalid =
+        finding_of_mistake({.kind = ClientEvent::Kind::kRefusedRecords, .detail = "planted"}, {}).value();
+    EXPECT_TRUE(invalid.evidence.contains("planted"));
+    Json found = Json::array();
+    for (const Finding* one : {&hot, &invalid})
+      found.push_back({{"check", one->check}, {"evidence", one->evidence}});
+    return {200, to_text({{"data", found}, {"check", hot.check}})};
   }
   if (target.ends_with("/configs?second"))
     return {200, R"({"data":["s3://u:planted@host/a?k=planted","s3://u:planted?@h/?m=a@planted"]})"};
