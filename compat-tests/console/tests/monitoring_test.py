@@ -2,6 +2,7 @@
 import gzip
 import json
 import re
+import socket
 import subprocess
 import time
 import urllib.parse
@@ -130,6 +131,13 @@ def test_many_partitions_are_streamed_compressed_or_left_out(tmp_path):
         assert len(packed) < len(plain) / 10
         of_partitions = {series for series in samples(plain) if 'partition="' in series}
         assert of_partitions < samples(gzip.decompress(packed)).keys()
+        with socket.create_connection(("127.0.0.1", node.admin_port), 20) as raw:
+            raw.sendall(b"HEAD /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n"
+                        b"GET /metrics HTTP/1.0\r\nHost: localhost\r\n\r\n")
+            with raw.makefile("rb") as stream:
+                _, second, unchunked = stream.read().split(b"\r\n\r\n")
+        assert second.startswith(b"HTTP/1.1 200")
+        assert of_partitions < samples(unchunked).keys()
         brief = samples(get(f"{url(node)}/metrics?partitions=false")[1])
         assert not of_partitions & brief.keys()
         assert brief["kafka_server_replicamanager_partitioncount"] == 200
@@ -206,7 +214,7 @@ def test_an_internal_topic_with_one_replica_is_a_note(tmp_path, stack):
 
 
 @pytest.mark.parametrize("layout", ["separate"])
-def test_a_dead_voter_is_unhealthy(new_service):
+def test_a_dead_voter_is_listed_as_down(new_service):
     service = new_service(SMALL)
     health = f"{service.endpoints[0]}/v1/cluster/health_overview"
     wait("it is healthy", lambda: call("GET", health)["is_healthy"])

@@ -14,7 +14,8 @@ public record Scrape(Map<String, String> series) {
         Map<String, String> series = new HashMap<>();
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout(30_000);
-            socket.getOutputStream().write("GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
+            // With HTTP/1.1, a large body would come in chunks.
+            socket.getOutputStream().write("GET /metrics HTTP/1.0\r\nHost: localhost\r\nConnection: close\r\n\r\n"
                 .getBytes(StandardCharsets.UTF_8));
             new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8).lines()
                 .filter(line -> line.startsWith("kafka_")).forEach(line -> {
