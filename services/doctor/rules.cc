@@ -14,10 +14,6 @@ namespace {
 
 constexpr std::int64_t kMiB = 1 << 20;
 
-std::string size_text(std::int64_t bytes) {
-  return byte_amount_text(bytes);
-}
-
 // A dead broker explains more than a slow one, so those come first.
 std::vector<Cause> causes_of_missing(const std::string& topic,
                                      const std::vector<const Partition*>& partitions,
@@ -309,12 +305,12 @@ std::optional<Finding> filling_disk(const cluster::DiskName& name, const cluster
                         is_full  ? " is full."
                         : is_low ? " is almost full."
                                  : " is filling up."),
-      .evidence =
-          concat(name.second, " has ", size_text(now.usable_bytes), " free of ", size_text(now.total_bytes),
-                 ", and ", size_text(now.log_bytes), " of logs.",
-                 is_filling ? concat(" They grow by ", size_text(rate * 60), " a minute, which fills it in ",
-                                     duration_text(now.usable_bytes / rate * 1000), ".")
-                            : ""),
+      .evidence = concat(
+          name.second, " has ", byte_amount_text(now.usable_bytes), " free of ",
+          byte_amount_text(now.total_bytes), ", and ", byte_amount_text(now.log_bytes), " of logs.",
+          is_filling ? concat(" They grow by ", byte_amount_text(rate * 60), " a minute, which fills it in ",
+                              duration_text(now.usable_bytes / rate * 1000), ".")
+                     : ""),
       .cure =
           "Lower retention.ms or set retention.bytes for the largest topics, delete unused ones, or add "
           "space. If other brokers have room, run: barnabas nodes rebalance",
