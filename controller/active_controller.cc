@@ -467,6 +467,10 @@ ActiveController::Decided<HealthVerdict> ActiveController::report_vitals(std::in
   std::vector<std::int32_t> active;
   for (const auto& [id, registration] : image->brokers())
     if (registration->active()) active.push_back(id);
+  if (broker == config_.node_id && !image->broker(broker)) {
+    is_sick_without_broker_ = sick_.judge_controller(vitals, active, clock_.monotonic_ms());
+    return {HealthVerdict(), {}};
+  }
   const bool was_aside = sick_.aside() == broker;
   const HealthVerdict verdict = sick_.report(broker, vitals, active, clock_.monotonic_ms());
   if (broker == config_.node_id) knows_own_sickness_ = !vitals.set_aside_for.empty();
@@ -481,11 +485,13 @@ ActiveController::Decided<HealthVerdict> ActiveController::report_vitals(std::in
 // If no other voter can win, this node is elected again. So it pauses between its attempts.
 void ActiveController::resign_if_sick() {
   constexpr std::int64_t kPauseMs = 60'000;
-  if (sick_.aside() != config_.node_id || !knows_own_sickness_ || quorum_.core().voters().size() < 3 ||
+  const bool is_sick = std::exchange(is_sick_without_broker_, false) ||
+                       (sick_.aside() == config_.node_id && knows_own_sickness_);
+  if (!is_sick || !quorum_.leads() || quorum_.core().voters().size() < 3 ||
       clock_.monotonic_ms() < next_resignation_ms_)
     return;
   next_resignation_ms_ = clock_.monotonic_ms() + kPauseMs;
-  controller_logger.warn("The active controller resigns, because its node is set aside");
+  controller_logger.warn("The active controller resigns, because its node is sick");
   quorum_.react(quorum_.core().resign());
 }
 

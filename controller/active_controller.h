@@ -157,6 +157,7 @@ class ActiveController final : QuorumDriver::Listener {
   std::int64_t last_led_ms_ = 0;          // monotonic
   std::int64_t next_resignation_ms_ = 0;  // monotonic
   bool knows_own_sickness_ = false;       // this node's broker can tell the next controller
+  bool is_sick_without_broker_ = false;   // until the next housekeeping
   std::int64_t last_balance_ms_ = 0;      // monotonic
   std::int64_t last_token_check_ms_ = 0;  // monotonic
 

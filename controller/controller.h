@@ -86,7 +86,7 @@ class Controller final : public MetadataWriter {
   // Moves leadership away from the broker and removes it from all in-sync replica sets.
   void begin_controlled_shutdown(std::int32_t broker, std::int64_t broker_epoch, Done<ApiError> done);
   void heartbeat(BrokerHeartbeat beat, Done<ApiResult<HeartbeatReply>> done);
-  // The part of a heartbeat that concerns health, for the broker of this process.
+  // The part of a heartbeat that concerns health, for this process.
   void report_vitals(std::int32_t broker, Vitals vitals, Done<ApiResult<HealthVerdict>> done);
   // For the broker of this process, which sends no heartbeats. It repeats the report while that applies.
   void report_replicas(std::int32_t broker, ReplicaReport report);

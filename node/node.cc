@@ -170,6 +170,11 @@ void Node::expire_records() {
 }
 
 controller::HealthVerdict Node::exchange_vitals(controller::Vitals vitals) {
+  // Reports would pile up before a controller that hangs. The other voters replace that one anyway.
+  constexpr std::int32_t kMaxReportedDelayMs = 60'000;
+  if (vitals.delay_ms >= controller::kSuspectDelayMs && vitals.delay_ms < kMaxReportedDelayMs &&
+      controller_ && !metadata().get()->broker(node_id()) && controller().is_active())
+    controller().report_vitals(node_id(), vitals, [](const auto&) {});
   return broker_->exchange_vitals(std::move(vitals));
 }
 

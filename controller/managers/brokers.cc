@@ -271,8 +271,14 @@ MetadataRecords BrokerManager::set_aside(const MetadataImage& image, std::int32_
   image.for_each_topic([&](const std::shared_ptr<const TopicImage>& topic) {
     for (std::int32_t i = 0; i < topic->partition_count(); ++i) {
       const PartitionImage* partition = topic->partition(i);
-      if (!partition || !contains(partition->isr, broker) || !view.can_spare(broker, topic->name, *partition))
-        continue;
+      if (!partition || !contains(partition->isr, broker)) continue;
+      const auto may_lead = [&](std::int32_t one) { return one != broker && view.may_lead(one, *partition); };
+      // It has dropped its followers, but has committed nothing without the eligible ones.
+      const bool has_heir =
+          partition->isr.size() == 1 && image.elr_enabled() &&
+          std::ranges::any_of(partition->elr, may_lead) &&
+          std::ranges::count_if(partition->replicas, may_lead) >= view.min_isr(topic->name, *partition);
+      if (!has_heir && !view.can_spare(broker, topic->name, *partition)) continue;
       if (auto record = change_without(view, *topic, i, broker).build())
         records.emplace_back(std::move(*record));
     }

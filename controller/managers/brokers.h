@@ -36,7 +36,7 @@ class BrokerManager {
   // Takes the replicas in full directories out of the in-sync replicas, where others can go on.
   MetadataRecords relieve(const MetadataImage& image, std::int32_t broker,
                           const std::vector<Uuid>& full) const;
-  // The same for all replicas of a sick broker, where min.insync.replicas others are in sync.
+  // The same for all replicas of a sick broker, where min.insync.replicas others can take over.
   MetadataRecords set_aside(const MetadataImage& image, std::int32_t broker) const;
   Decision<ApiError> assign_directories(const MetadataImage& image, std::int32_t broker, std::int64_t epoch,
                                         const std::vector<ReplicaDirectory>& replicas) const;

@@ -1,5 +1,6 @@
 #include "controller/managers/in_sync_replicas.h"
 
+#include <algorithm>
 #include <set>
 
 #include "common/contains.h"
@@ -81,7 +82,9 @@ AlteredPartition InSyncManager::alter_one(const MetadataImage& image, std::int32
     records.emplace_back(std::move(unchanged));
     return refuse(ErrorCode::kIneligibleReplica);
   };
-  if (error == ErrorCode::kIneligibleReplica) return refuse_for_now();
+  const bool adds = std::ranges::any_of(
+      wanted.isr, [&](const InSyncReplica& one) { return !contains(partition->isr, one.broker); });
+  if (adds && error == ErrorCode::kIneligibleReplica) return refuse_for_now();
   if (error != ErrorCode::kNone) return refuse(error);
 
   const ClusterView view(image, settings_);
@@ -92,6 +95,11 @@ AlteredPartition InSyncManager::alter_one(const MetadataImage& image, std::int32
       contains(change.target_isr, aside) && !contains(partition->isr, aside) &&
       view.can_spare(aside, topic->name, *partition))
     return refuse_for_now();
+  // The leader asks again, and waits for all in-sync replicas until then. So a delayed copy does no harm.
+  if (!adds && sick_ != nullptr && view.reports(leader) && view.can_spare(leader, topic->name, *partition) &&
+      std::ssize(wanted.isr) <= change.min_isr &&
+      sick_->delays_shrink(leader, partition->isr.size() - wanted.isr.size()))
+    return refuse(ErrorCode::kOperationNotAttempted);
   change.recovers = wanted.recovery_state != kRecovering;
   if (view.unclean_election(topic->name)) change.election = Election::kUnclean;
   altered.state = *partition;

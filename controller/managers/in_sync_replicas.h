@@ -15,7 +15,7 @@ namespace barnabas::controller {
 // Computes metadata records from an image; has no state of its own.
 class InSyncManager {
  public:
-  explicit InSyncManager(const ControllerSettings& settings, const SickBrokers* sick = nullptr)
+  explicit InSyncManager(const ControllerSettings& settings, SickBrokers* sick = nullptr)
       : settings_(settings), sick_(sick) {}
 
   // One result for each partition, in order. `leader` is the broker that asks.
@@ -27,7 +27,7 @@ class InSyncManager {
                              MetadataRecords& records) const;
 
   const ControllerSettings& settings_;
-  const SickBrokers* sick_;
+  SickBrokers* sick_;
 };
 
 }  // namespace barnabas::controller

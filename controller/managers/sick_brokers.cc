@@ -15,6 +15,9 @@ constexpr std::int64_t kSickDelayFactor = 10;
 constexpr std::int64_t kUnfitPeerDelayMs = 1'000;
 // After a pause of the leader, its followers need a moment to report that it answers again.
 constexpr std::int64_t kMinUnreachedMs = 3'000;
+// Enough for each diagnosis. Shrinks pass during the rest of the period.
+constexpr std::int64_t kShrinkDelayMs = 20'000;
+constexpr std::int64_t kShrinkDelayPeriodMs = 30'000;
 constexpr std::int64_t kFirstSickBackoffMs = 10'000;
 constexpr std::int64_t kForgetSicknessMs = 3'600'000;
 constexpr std::size_t kMaxAilmentBytes = 200;
@@ -61,6 +64,7 @@ void SickBrokers::set_aside(std::int32_t broker, std::string reason, std::int64_
   if (now_ms - known.unwell_ms > kForgetSicknessMs + known.backoff_ms) known.backoff_ms = 0;
   known.backoff_ms = std::min(std::max(2 * known.backoff_ms, kFirstSickBackoffMs), max_backoff_ms_);
   known.unwell_ms = now_ms;
+  known.delayed_since_ms.reset();
   aside_ = broker;
   reason_ = std::move(reason);
   reason_.resize(std::min(reason_.size(), kMaxAilmentBytes));
@@ -77,9 +81,9 @@ HealthVerdict SickBrokers::report(std::int32_t broker, Vitals vitals, const std:
   if (others.is_unreached && !known.unreached_since_ms) known.unreached_since_ms = now_ms;
 
   const std::int64_t delay_ms = known.vitals.delay_ms;
+  known.is_slower = delay_ms >= kSuspectDelayMs && delay_ms > 2 * others.usual_delay_ms.value_or(0);
   if (broker == aside_) {
-    const bool is_slower = delay_ms >= kSuspectDelayMs && delay_ms > 2 * others.usual_delay_ms.value_or(0);
-    if (was_silent || is_slower || others.is_unreached)
+    if (was_silent || known.is_slower || others.is_unreached)
       known.unwell_ms = now_ms;
     else if (now_ms - known.unwell_ms >= known.backoff_ms)
       aside_ = -1;
@@ -92,6 +96,25 @@ HealthVerdict SickBrokers::report(std::int32_t broker, Vitals vitals, const std:
   if (broker == aside_ || delay_ms >= kSuspectDelayMs || others.is_unreached)
     probe_until_ms_ = now_ms + kFreshVitalsMs;
   return {set_aside_for(broker), now_ms < probe_until_ms_};
+}
+
+bool SickBrokers::judge_controller(const Vitals& vitals, const std::vector<std::int32_t>& active,
+                                   std::int64_t now_ms) {
+  if (vitals.delay_ms >= kSuspectDelayMs) probe_until_ms_ = now_ms + kFreshVitalsMs;
+  Known own;
+  own.vitals = vitals;
+  return !diagnose(own, compare(-1, active, now_ms), now_ms).empty();
+}
+
+// The leader's reports are the clock, because it gets fenced without them.
+bool SickBrokers::delays_shrink(std::int32_t leader, std::size_t followers) {
+  const auto found = known_.find(leader);
+  if (found == known_.end() || aside_ >= 0) return false;
+  Known& known = found->second;
+  if (followers < (known.is_slower ? 1U : 2U)) return false;
+  if (!known.delayed_since_ms || known.heard_ms - *known.delayed_since_ms > kShrinkDelayPeriodMs)
+    known.delayed_since_ms = known.heard_ms;
+  return known.heard_ms - *known.delayed_since_ms < kShrinkDelayMs;
 }
 
 void SickBrokers::forget(std::int32_t broker) {

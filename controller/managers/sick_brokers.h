@@ -20,6 +20,10 @@ class SickBrokers {
   // Judges only the broker that reports, because a silent one gets fenced. `active` are the unfenced brokers.
   HealthVerdict report(std::int32_t broker, Vitals vitals, const std::vector<std::int32_t>& active,
                        std::int64_t now_ms);
+  // For the active controller, if it is no broker. It is compared with the brokers, but never set aside.
+  bool judge_controller(const Vitals& vitals, const std::vector<std::int32_t>& active, std::int64_t now_ms);
+  // Whether a leader must keep these active followers in sync for now, because the fault may be its own.
+  bool delays_shrink(std::int32_t leader, std::size_t followers);
   // The broker has a new process.
   void forget(std::int32_t broker);
 
@@ -33,6 +37,8 @@ class SickBrokers {
     Vitals vitals;
     std::int64_t heard_ms = 0;
     std::optional<std::int64_t> unreached_since_ms;
+    std::optional<std::int64_t> delayed_since_ms;
+    bool is_slower = false;  // than most others
     std::int64_t backoff_ms = 0;
     std::int64_t unwell_ms = 0;  // the last time at which it was aside and not well
   };

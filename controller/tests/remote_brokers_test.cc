@@ -123,6 +123,26 @@ TEST_F(RemoteBrokersTest, ASickOneIsInSyncOnlyWhereItIsNeeded) {
   EXPECT_EQ(partition().isr, (Brokers{leader, sick}));
 }
 
+TEST_F(RemoteBrokersTest, AnEligibleReplicaSucceedsASickLeader) {
+  for (const std::int32_t id : {1, 2, 3}) {
+    BrokerDescription broker = description(id);
+    broker.min_isr = 2;
+    ASSERT_TRUE(enrol(broker));
+    BrokerHeartbeat well = beat(id);
+    well.vitals.delay_ms = 1;
+    send(well);
+  }
+  create(3);
+  const std::int32_t sick = partition().leader, heir = sick % 3 + 1;
+  EXPECT_EQ(propose(sick, {sick}, 0).error.code, ErrorCode::kOperationNotAttempted);
+  EXPECT_TRUE(propose(sick, {sick, heir}, 0).error.ok());
+  EXPECT_TRUE(propose(sick, {sick}, 1).error.ok());
+  BrokerHeartbeat ailing = beat(sick);
+  ailing.vitals = {5000, "its disk hangs"};
+  send(ailing);
+  EXPECT_EQ(partition().leader, heir);
+}
+
 TEST_F(RemoteBrokersTest, SilentOnesLoseTheirLeaderships) {
   join(1);
   join(2);

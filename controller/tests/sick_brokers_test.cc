@@ -23,6 +23,25 @@ class SickBrokersTest : public ::testing::Test {
   SickBrokers sick{30'000};
 };
 
+TEST_F(SickBrokersTest, ASuspectKeepsItsFollowersForALimitedTime) {
+  vitals[1].delay_ms = 1000;
+  pass(2);
+  EXPECT_FALSE(sick.delays_shrink(2, 1));
+  EXPECT_TRUE(sick.delays_shrink(2, 2));
+  for (int second = 0; second < 25; ++second) {
+    EXPECT_EQ(sick.delays_shrink(1, 1), second < 20);
+    pass(1);
+  }
+}
+
+TEST_F(SickBrokersTest, AControllerIsComparedWithTheBrokers) {
+  pass(1);
+  EXPECT_TRUE(sick.judge_controller(slow, active, now_ms));
+  EXPECT_TRUE(sick.report(1, slow, {1}, now_ms).should_probe);
+  sick.report(2, slow, {2}, now_ms);
+  EXPECT_FALSE(sick.judge_controller(slow, active, now_ms));
+}
+
 TEST_F(SickBrokersTest, AsksThePeersToProbeBeforeItJudges) {
   EXPECT_FALSE(sick.report(2, {}, active, now_ms).should_probe);
   vitals = {{1, slow}, {2, Vitals()}, {3, Vitals()}};

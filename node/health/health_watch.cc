@@ -67,10 +67,13 @@ int HealthWatch::check_threads() {
 
 // Does what a producer waits for. Errors do not matter here, because the logs find full and failed disks.
 void HealthWatch::probe() {
-  const bool syncs = broker::flushes_in_groups(*node_.parts().configs.layers());
+  const bool is_broker = node_.metadata().get()->broker(node_.node_id()) != nullptr;
+  const bool syncs = !is_broker || broker::flushes_in_groups(*node_.parts().configs.layers());
   std::int64_t longest_ms = 0;
   const std::vector<std::string> offline = node_.parts().logs.log_dirs().offline_paths();
-  for (const std::string& directory : node_.parts().logs.directories()) {
+  const auto& logs = node_.parts().logs;
+  for (const std::string& directory :
+       is_broker ? logs.directories() : std::vector{logs.metadata_directory()}) {
     if (contains(offline, directory)) continue;  // It may hang, but no client waits for it.
     const std::string path = storage::join_path(directory, "barnabas.probe");
     const auto began = std::chrono::steady_clock::now();
@@ -89,8 +92,13 @@ Symptoms::Sample HealthWatch::take_sample() {
   const auto oldest = files_.oldest_call();
   call_waits_ = oldest && oldest == oldest_call_ ? call_waits_ + 1 : 0;
   oldest_call_ = oldest;
-  Symptoms::Sample sample{.call_waits = call_waits_, .thread_waits = check_threads()};
-  if (files_.take_slow_call()) probes_left_ = kProbesAfterSuspicion;
+  Symptoms::Sample sample{
+      .call_waits = call_waits_, .thread_waits = check_threads(), .verdict_waits = verdict_waits_};
+  if (files_.take_slow_call()) {
+    // The controller must know of the suspicion before this node drops its followers.
+    if (probes_left_ == 0 && oldest) probe_ms_ = controller::kSuspectDelayMs;
+    probes_left_ = kProbesAfterSuspicion;
+  }
   if (probes_left_ == 0) {
     probe_ms_ = -1;
     return sample;
@@ -104,14 +112,15 @@ Symptoms::Sample HealthWatch::take_sample() {
 
 void HealthWatch::check() {
   symptoms_.add(take_sample());
-  const controller::HealthVerdict verdict =
-      node_.exchange_vitals({symptoms_.delay_ms(), symptoms_.ailment()});
+  controller::HealthVerdict verdict = node_.exchange_vitals({symptoms_.delay_ms(), symptoms_.ailment()});
+  verdict_waits_ = verdict.should_probe ? 0 : verdict_waits_ + 1;
+  if (!verdict.should_probe && symptoms_.outlives_verdict()) verdict.set_aside_for.clear();
   if (verdict.should_probe) probes_left_ = kProbesAfterSuspicion;
   const auto image = node_.metadata().get();
   const auto can_take_over = [this](const auto& one) {
     return one.first != node_.node_id() && one.second->active();
   };
-  if (symptoms_.strands_clients(!verdict.set_aside_for.empty()) &&
+  if (symptoms_.strands_clients(!verdict.set_aside_for.empty() || !image->broker_active(node_.node_id())) &&
       std::ranges::any_of(image->brokers(), can_take_over))
     sever_clients_();
   show(verdict.set_aside_for);

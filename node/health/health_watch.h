@@ -49,6 +49,7 @@ class HealthWatch {
   Symptoms symptoms_;
   int probes_left_ = 0;
   std::optional<TimedFileSystem::Time> oldest_call_;
+  int verdict_waits_ = 0;
   int call_waits_ = 0;
   // Each sample raises these, and the awaited task sets its own to 0.
   std::deque<std::atomic<int>> thread_waits_;

@@ -11,6 +11,7 @@ namespace {
 constexpr int kHungSamples = 5;
 // By then, a broker without heartbeats is fenced.
 constexpr int kGraveSamples = 10;
+constexpr int kBusySamples = 60;
 constexpr int kSlowSamples = 12;
 // The nodes on a shared disk do not recover in the same second.
 constexpr std::size_t kReportedSamples = 5;
@@ -48,9 +49,15 @@ bool Symptoms::is_grave() const {
   return std::max(disk_waits(), last_.thread_waits) >= kGraveSamples;
 }
 
-bool Symptoms::strands_clients(bool is_aside) const {
-  return is_aside ? std::max(disk_waits(), last_.thread_waits) >= kHungSamples
-                  : last_.thread_waits >= kGraveSamples;
+bool Symptoms::strands_clients(bool is_replaced) const {
+  if (is_replaced) return std::max(disk_waits(), last_.thread_waits) >= kHungSamples;
+  // The stuck thread may be the one that would get the news. Outside a file call, it may only be busy.
+  return last_.verdict_waits >= kHungSamples &&
+         last_.thread_waits >= (last_.call_waits >= kHungSamples ? kGraveSamples : kBusySamples);
+}
+
+bool Symptoms::outlives_verdict() const {
+  return last_.verdict_waits >= kGraveSamples && delay_ms() < controller::kSuspectDelayMs;
 }
 
 }  // namespace barnabas::node

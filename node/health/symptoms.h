@@ -20,6 +20,7 @@ class Symptoms {
     int probe_waits = 0;
     int call_waits = 0;
     int thread_waits = 0;
+    int verdict_waits = 0;  // since the controller last asked for probes, as it does of each suspect
   };
   void add(const Sample& sample);
 
@@ -29,7 +30,9 @@ class Symptoms {
   // Whether the node is not ready, even without a verdict of the controller.
   bool is_grave() const;
   // Whether clients would wait here in vain, although other brokers have probably taken over.
-  bool strands_clients(bool is_aside) const;
+  bool strands_clients(bool is_replaced) const;
+  // Whether the node is well, and no controller has repeated its verdict for a while.
+  bool outlives_verdict() const;
 
  private:
   int disk_waits() const;

@@ -40,9 +40,7 @@ std::vector<Mishaps::Kind> Mishaps::possible_kinds() const {
   add(1, {"clogged_network", &Mishaps::clogged_network, Reach::kCluster});
   add(1, {"slow_disk", &Mishaps::slow_disk, Reach::kCluster});
   add(1, {"slow_writes", &Mishaps::slow_writes, Reach::kCluster});
-  // With a shorter time, a sick leader can drop its followers before it is set aside.
-  const bool keeps_followers = plan_.choices.at("replica.lag.time.max.ms") == "10000";
-  add(2, {"hung_disk", &Mishaps::hung_disk, keeps_followers ? Reach::kNode : Reach::kCluster});
+  add(2, {"hung_disk", &Mishaps::hung_disk, Reach::kNode});
   add(5, {"full_disk", &Mishaps::full_disk, Reach::kNode});
   add(plan_.disks * plan_.disks, {"failed_disk", &Mishaps::failed_disk, Reach::kNode});
   add(2, {"failed_write", &Mishaps::failed_write, Reach::kNode});

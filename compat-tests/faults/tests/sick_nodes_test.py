@@ -98,8 +98,9 @@ def test_a_hung_node_names_the_cause_and_closes_connections(ward):
     cluster.wait_whole()
 
 
-def test_a_leader_that_its_followers_cannot_reach_is_replaced(ward):
-    cluster = ward(layout="sole", ids=(1, 2, 3, 9))
+@pytest.mark.parametrize("lag_ms", [2000, 30_000])
+def test_a_leader_that_its_followers_cannot_reach_is_replaced(ward, lag_ms):
+    cluster = ward({"replica.lag.time.max.ms": lag_ms}, layout="sole", ids=(1, 2, 3, 9))
     cluster.network.cut([(cluster[node].host, cluster[1].host) for node in (2, 3)])
     eventually("all partitions take records", lambda: all_write(cluster, cluster[2]), 20)
     eventually("it names the cause", lambda: "its followers" in readiness(cluster[1]), 5)
