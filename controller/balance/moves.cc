@@ -77,7 +77,7 @@ MoveStart start_move(const Situation& now, const Move& move, MetadataRecords& re
     return MoveStart::kIsOutdated;
   if (const NodeIds unusable = all_but(all_but(move.to, move.from), now.usable); !unusable.empty())
     return now.is_restarting(unusable.front()) ? MoveStart::kMustWait : MoveStart::kIsOutdated;
-  // Replicas may stay on cordoned brokers.
+  // Replicas may stay on cordoned brokers, and on leaving ones if only a part can be repaired.
   const ReassignmentManager reassignments(now.settings, [](std::int32_t) { return false; });
   ReassignPartitionsCommand command;
   command.partitions.push_back({move.name.topic, move.name.partition, move.to});

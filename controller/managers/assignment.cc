@@ -21,7 +21,8 @@ ApiError check_assignment(const MetadataImage& image, const std::vector<std::int
   std::int32_t previous = -1;
   for (const std::int32_t broker : sorted) {
     if (!image.broker(broker)) return wrong("broker ", broker, ", but no such broker is registered.");
-    if (is_being_removed(image, broker)) return wrong("broker ", broker, ", which is being removed.");
+    if (is_cordoned(broker) && is_being_removed(image, broker))
+      return wrong("broker ", broker, ", which is being removed.");
     if (is_cordoned(broker)) return wrong("broker ", broker, ", which has only cordoned log directories.");
     if (broker == previous) return wrong("the broker ", previous, " more than once.");
     previous = broker;

@@ -281,6 +281,16 @@ TEST_F(BalancerTest, ARemovalWaitsForTheLastCompleteReplica) {
   EXPECT_THAT(partition().replicas, ElementsAre(1, 2));
 }
 
+TEST_F(BalancerTest, APartitionIsRepairedAsFarAsPossible) {
+  start(4);
+  create("t", {1, 2});
+  ASSERT_TRUE(remove(1));
+  ASSERT_TRUE(remove(2));
+  kill(4);
+  pass(40);
+  EXPECT_THAT(partition().adding_replicas, ElementsAre(3));
+}
+
 TEST_F(BalancerTest, ImpossibleChangesAreRefused) {
   start(3);
   create("only", {3});
