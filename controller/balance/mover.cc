@@ -49,9 +49,10 @@ void Mover::start_waiting(const Situation& now, std::vector<Move>& running, Meta
   auto move = waiting_.begin();
   while (move != waiting_.end() && running.size() < kMaxRunningMoves && records.size() < kMaxMovesPerStep) {
     const MoveStart start = start_move(now, *move, records);
+    if (start == MoveStart::kMustWait) return;  // Later moves may depend on this one.
     if (start == MoveStart::kRuns) running.push_back(*move);
     if (start == MoveStart::kIsOutdated) is_whole_ = false;
-    move = start == MoveStart::kMustWait ? std::next(move) : waiting_.erase(move);
+    move = waiting_.erase(move);
   }
 }
 

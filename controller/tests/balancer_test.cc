@@ -291,6 +291,18 @@ TEST_F(BalancerTest, APartitionIsRepairedAsFarAsPossible) {
   EXPECT_THAT(partition().adding_replicas, ElementsAre(3));
 }
 
+TEST_F(BalancerTest, MovesStartInTheOrderOfThePlan) {
+  start(3);
+  create("t", {1}, 4);
+  const auto plan = factor(2);
+  ASSERT_TRUE(plan);
+  kill(all_but(plan->moves.at(0).to, {1}).at(0));
+  pass(10);
+  EXPECT_EQ(moving(), 0);
+  pass(25);
+  finish();
+}
+
 TEST_F(BalancerTest, ImpossibleChangesAreRefused) {
   start(3);
   create("only", {3});
