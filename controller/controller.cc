@@ -141,7 +141,7 @@ class Controller::Worker {
 
   // Passes the result of `ask(Balancer&)` to `done` after the commit.
   template <class Reply, class Ask>
-  void ask_balancer(bool needs_sizes, Ask ask, Done<Reply> done) {
+  void ask_balancer(std::optional<balance::ChangeCommand> command, Ask ask, Done<Reply> done) {
     auto next = [this, ask = std::move(ask), done = std::move(done)]() mutable {
       act<Reply>(
           [asking = std::move(ask)](ActiveController& active) {
@@ -151,10 +151,11 @@ class Controller::Worker {
           },
           std::move(done));
     };
-    post([this, needs_sizes, next = std::move(next)](bool stopped) mutable {
+    post([this, command = std::move(command), next = std::move(next)](bool stopped) mutable {
+      const bool needs_sizes = !command || command->change < balance::Change::kCancel;
       if (stopped || !needs_sizes || !active_.quorum().leads()) return next();
       active_.balancer().ask_for_sizes();
-      after_sizes_.emplace_back(std::move(next));
+      balancer_calls_.push_back({std::move(command), std::move(next)});
     });
   }
 
@@ -193,6 +194,10 @@ class Controller::Worker {
     Done<FetchedMetadata> done;
 
     std::int64_t until_ms() const { return since_ms + wanted.wait_ms; }
+  };
+  struct BalancerCall {
+    std::optional<balance::ChangeCommand> command;
+    std::move_only_function<void()> resume;
   };
   using Task = std::move_only_function<void(bool stopped)>;
   struct Queued {
@@ -240,10 +245,8 @@ class Controller::Worker {
       wait_ms = active_.housekeep();
       settle({});
       while (answer_fetches()) settle({});
-      if (!after_sizes_.empty() && active_.quorum().leads() && active_.balancer().awaits_sizes())
-        wait_ms = std::min(wait_ms.value_or(kCheckSizesMs), kCheckSizesMs);
-      else
-        for (auto& next : std::exchange(after_sizes_, {})) next();
+      resume_balancer_calls();
+      if (!balancer_calls_.empty()) wait_ms = std::min(wait_ms.value_or(kCheckSizesMs), kCheckSizesMs);
       is_active_ = active_.quorum().leads();
       active_.measure_quorum();
       for (const WaitingFetch& fetch : fetches_) {
@@ -252,8 +255,18 @@ class Controller::Worker {
       }
     }
     for (WaitingFetch& fetch : std::exchange(fetches_, {})) fetch.done(FetchedMetadata());
-    for (auto& next : std::exchange(after_sizes_, {})) next();
+    for (BalancerCall& call : std::exchange(balancer_calls_, {})) call.resume();
     replies_.settle(ApiError(ErrorCode::kNotController));
+  }
+
+  void resume_balancer_calls() {
+    for (BalancerCall& call : std::exchange(balancer_calls_, {})) {
+      if (active_.quorum().leads() && (active_.balancer().awaits_sizes() ||
+                                       (call.command && active_.balancer().awaits_plan(*call.command))))
+        balancer_calls_.push_back(std::move(call));
+      else
+        call.resume();
+    }
   }
 
   // Answers the fetches that have waited long enough, or that something new can be shown to. True if they
@@ -301,7 +314,7 @@ class Controller::Worker {
   std::atomic<bool> has_caught_up_ = false;
   std::shared_ptr<const MetadataImage> stored_image_;
   std::vector<WaitingFetch> fetches_;
-  std::vector<std::move_only_function<void()>> after_sizes_;
+  std::vector<BalancerCall> balancer_calls_;
   std::atomic<std::shared_ptr<const MetadataImage>> image_{std::make_shared<const MetadataImage>()};
   Mutex mutex_;
   Condition wake_;
@@ -508,15 +521,13 @@ void Controller::reassign_partitions(ReassignPartitionsCommand command,
 }
 
 void Controller::change_nodes(balance::ChangeCommand command, Done<ApiResult<balance::ChangeReply>> done) {
-  const bool is_planned = command.change < balance::Change::kCancel;
-  worker_->ask_balancer(
-      is_planned,
-      [command = std::move(command)](balance::Balancer& balancer) { return balancer.change(command); },
-      std::move(done));
+  auto ask = [command](balance::Balancer& balancer) { return balancer.change(command); };
+  worker_->ask_balancer(std::move(command), std::move(ask), std::move(done));
 }
 
 void Controller::describe_nodes(Done<ApiResult<balance::ClusterStatus>> done) {
-  worker_->ask_balancer(true, [](balance::Balancer& balancer) { return balancer.status(); }, std::move(done));
+  worker_->ask_balancer(
+      std::nullopt, [](balance::Balancer& balancer) { return balancer.status(); }, std::move(done));
 }
 
 void Controller::alter_configs(AlterConfigsCommand command, Done<std::vector<AlteredResource>> done) {

@@ -90,6 +90,21 @@ ApiError check_intent(const Situation& now, const Intent& intent) {
   return error.ok() && contains(now.voters, intent.node) ? check_vote_removal(now, intent.node) : error;
 }
 
+ApiResult<Intent> admit(Situation& now, const ChangeCommand& command) {
+  auto made = intent_of(now, command);
+  if (!made) return unexpected(std::move(made.error()));
+  Intent& intent = *made;
+  if (const auto earlier = std::ranges::find(now.intents, intent.key(), &Intent::key);
+      earlier != now.intents.end()) {
+    intent.subject = earlier->subject;
+    now.intents.erase(earlier);
+  }
+  now.intents.push_back(intent);
+  std::erase(now.usable, intent.node);
+  if (ApiError error = check_intent(now, intent); !error.ok()) return unexpected(std::move(error));
+  return made;
+}
+
 std::vector<std::string> remarks_on(const Situation& now, const Intent& intent,
                                     const std::vector<Move>& moves) {
   std::vector<std::string> remarks;

@@ -10,6 +10,8 @@ namespace barnabas::controller::balance {
 bool is_known_node(const Situation& now, std::int32_t node);
 // For a rebalance, a removal or a factor.
 ApiResult<Intent> intent_of(const Situation& now, const ChangeCommand& command);
+// Adds the intent of the command to `now`, and checks it.
+ApiResult<Intent> admit(Situation& now, const ChangeCommand& command);
 // In these two, `now` includes the intent.
 ApiError check_intent(const Situation& now, const Intent& intent);
 // What the user should know about the change and its moves.

@@ -128,6 +128,12 @@ ClusterStatus Balancer::status() {
 
 // --- requests ---
 
+bool Balancer::awaits_plan(const ChangeCommand& command) {
+  if (plans_.poll(now_ms())) return true;
+  Situation now = situation();
+  return admit(now, command) && !plans_.prepare(now, now_ms());
+}
+
 ApiResult<ChangeReply> Balancer::change(const ChangeCommand& command) {
   if (command.throttle < -1) return refuse(ErrorCode::kInvalidRequest, "The throttle cannot be negative.");
   next_tick_ms_ = 0;
@@ -140,18 +146,10 @@ ApiResult<ChangeReply> Balancer::begin(const ChangeCommand& command) {
   if (command.change == Change::kRemove && !is_known_node(now, command.node) &&
       was_ever_removed(*now.image, command.node))
     return ChangeReply{{}, {concat("Node ", command.node, " was removed already.")}, cancel_count_of(now)};
-  auto made = intent_of(now, command);
-  if (!made) return unexpected(std::move(made.error()));
-  Intent& intent = *made;
-  if (const auto earlier = std::ranges::find(now.intents, intent.key(), &Intent::key);
-      earlier != now.intents.end()) {
-    intent.subject = earlier->subject;
-    now.intents.erase(earlier);
-  }
-  now.intents.push_back(intent);
-  std::erase(now.usable, intent.node);
-  if (ApiError error = check_intent(now, intent); !error.ok()) return unexpected(std::move(error));
-  PlannedMoves planned = plan_moves(now);
+  const auto made = admit(now, command);
+  if (!made) return unexpected(made.error());
+  const Intent& intent = *made;
+  PlannedMoves planned = plans_.take(now);
   ChangeReply reply;
   for (const Move& move : planned.moves)
     if (intent.concerns(move)) reply.moves.push_back(move);
@@ -243,13 +241,14 @@ void Balancer::begin_automatic(Situation now) {
   for (const Intent& intent : wanted) trial += intent.key();
   if (wanted.empty()) tried_ = trial;
   if ((trial == tried_ && now_ms() < next_automatic_ms_) || !has_sizes(kSizesOfTickMs)) return;
-  tried_ = std::move(trial);
-  next_automatic_ms_ = now_ms() + kAutomaticCheckMs;
   if (now.intents.empty() && now_ms() >= next_relief_ms_ && has_filling_disk(now))
     wanted.push_back({Change::kRelieve, true});
-  if (wanted.empty()) return;
   now.intents.insert(now.intents.end(), wanted.begin(), wanted.end());
-  PlannedMoves planned = plan_moves(now);
+  if (!wanted.empty() && !plans_.prepare(now, now_ms())) return;
+  tried_ = std::move(trial);
+  next_automatic_ms_ = now_ms() + kAutomaticCheckMs;
+  if (wanted.empty()) return;
+  PlannedMoves planned = plans_.take(now);
   MetadataRecords records;
   bool begins = false;
   for (const Intent& intent : wanted) {
@@ -275,6 +274,7 @@ std::optional<std::int64_t> Balancer::tick() {
   if (now_ms() >= next_tick_ms_) {
     is_busy_ = work();
     is_busy_ |= awaits_sizes();
+    is_busy_ |= plans_.poll(now_ms());
     environment_.quorum.commit();
     const auto extra_ms = static_cast<std::int64_t>(environment_.replica.latest()->partition_count() / 100);
     next_tick_ms_ = now_ms() + (is_busy_ ? kBusyTickMs + extra_ms : kIdleTickMs);
@@ -297,7 +297,7 @@ bool Balancer::work() {
   for (const Intent& intent : situation().intents) note_obstacle(intent, try_to_end(intent));
   if (has_notes(kChangeNotes) && mover_.needs_plan(now_ms()) && has_sizes(kSizesOfTickMs)) {
     const Situation now = situation();
-    mover_.adopt(now, plan_moves(now), false, now_ms());
+    if (plans_.prepare(now, now_ms())) mover_.adopt(now, plans_.take(now), false, now_ms());
   }
   return true;
 }

@@ -3,6 +3,7 @@
 
 #include <functional>
 
+#include "controller/balance/background_plans.h"
 #include "controller/balance/mover.h"
 #include "controller/driver/voter_changes.h"
 #include "controller/managers/assignment.h"
@@ -32,6 +33,8 @@ class Balancer {
   // Before change() and status(), call the first, and wait until the second is false.
   void ask_for_sizes();
   bool awaits_sizes();
+  // Then wait until this is false, so that change() does not block.
+  bool awaits_plan(const ChangeCommand& command);
   ApiResult<ChangeReply> change(const ChangeCommand& command);
   ClusterStatus status();
 
@@ -66,6 +69,7 @@ class Balancer {
 
   const Environment environment_;
   Survey survey_;
+  BackgroundPlans plans_;
   Mover mover_;
   std::map<std::string, Obstacle> obstacles_;  // by the key of the intent
   std::string tried_;                          // the situation of the last automatic plan

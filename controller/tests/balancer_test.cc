@@ -3,6 +3,8 @@
 
 #include <gmock/gmock.h>
 
+#include <thread>
+
 #include "common/contains.h"
 #include "controller/features.h"
 #include "controller/tests/harness.h"
@@ -301,6 +303,20 @@ TEST_F(BalancerTest, MovesStartInTheOrderOfThePlan) {
   EXPECT_EQ(moving(), 0);
   pass(25);
   finish();
+}
+
+TEST_F(BalancerTest, ALargeClusterIsPlannedInTheBackground) {
+  start(2);
+  create("t", {1}, 2'500);
+  const ChangeCommand command{.change = Change::kFactor, .topic = "t", .factor = 2};
+  Balancer& balancer = node.active->balancer();
+  EXPECT_FALSE(balancer.awaits_plan(command));
+  create("other", {1}, 2'500);
+  EXPECT_TRUE(balancer.awaits_plan(command));
+  while (balancer.awaits_plan(command)) std::this_thread::yield();
+  const auto plan = balancer.change(command);
+  ASSERT_TRUE(plan);
+  EXPECT_EQ(plan->moves.size(), 2'500u);
 }
 
 TEST_F(BalancerTest, ImpossibleChangesAreRefused) {
