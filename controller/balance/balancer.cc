@@ -77,6 +77,15 @@ Situation Balancer::situation() {
   }
   for (const ReplicaProgress& node : quorum.observers)
     if (has_caught_up(node) && !contains(now.voters, node.key.id)) now.caught_up.push_back(node.key.id);
+  for (const auto& [id, broker] : now.image->brokers()) {
+    const DiskUsage* usage = survey_.usage_of(id);
+    if (broker->active() && now.view().reports(id) &&
+        (usage != nullptr ? usage->survey : -1) < survey_.closed_id())
+      now.silent.push_back(id);
+  }
+  for (const auto* nodes : {&quorum.voters, &quorum.observers})
+    for (const ReplicaProgress& node : *nodes)
+      if (node.log_end_offset > survey_.closed_id()) std::erase(now.silent, node.key.id);
   return now;
 }
 

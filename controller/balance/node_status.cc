@@ -28,18 +28,22 @@ void tally_partition(const Situation& now, const TopicImage& topic, const Partit
   for (const std::int32_t id : partition.replicas) ++nodes[id].status.replicas;
   if (!partition.has_leader()) return;
   ++nodes[partition.leader].status.leaders;
-  const bool is_last = partition.isr.size() == 1;
-  const std::int64_t needed = is_last ? 1 : now.view().min_isr(topic.name, partition);
+  // A broker that has just failed stays in sync until it is fenced.
+  const NodeIds heard = all_but(partition.isr, now.silent);
+  const std::int64_t minimum = now.view().min_isr(topic.name, partition);
   for (const std::int32_t id : partition.isr) {
     NodeTally& node = nodes[id];
     ++node.status.in_sync_replicas;
-    if (std::ssize(partition.isr) > needed) continue;
+    const std::int64_t others = std::ssize(heard) - std::ranges::count(heard, id);
+    const bool is_last = others == 0;
+    const std::int64_t needed = is_last ? 1 : minimum;
+    if (others >= needed) continue;
     const NodeIds target = final_replicas(partition);
     const bool passes = !contains(target, id) || std::ssize(target) > needed;
     StopHarm& harm = passes ? node.passing : node.lasting;
     ++(is_last ? harm.offline : harm.below_minimum);
     if (passes)
-      for (const std::int32_t behind : all_but(target, partition.isr)) node.awaited.insert(behind);
+      for (const std::int32_t behind : all_but(target, heard)) node.awaited.insert(behind);
   }
 }
 

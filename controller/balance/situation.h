@@ -25,6 +25,7 @@ struct Situation {
   std::map<std::int32_t, std::string> set_aside = {};
   NodeIds voters = {};
   NodeIds caught_up = {};  // voters and observers that run and have the metadata
+  NodeIds silent = {};     // unfenced brokers that have neither answered nor copied the last survey
 
   ClusterView view() const { return {*image, settings}; }
   bool intends(Change change, std::int32_t node = -1) const;

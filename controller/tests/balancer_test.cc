@@ -387,6 +387,13 @@ TEST_F(BalancerTest, AStopIsARiskOnlyIfWaitingHelps) {
   set(of_topic(), "min.insync.replicas", "2");
   EXPECT_TRUE(status().nodes[0].stop_risks.empty());
   EXPECT_THAT(status().nodes[0].stop_notes, ElementsAre(HasSubstr("1 partition would be offline")));
+  alive.erase(3);  // It is not fenced yet.
+  node.clock.advance_ms(200);
+  node.active->balancer().ask_for_sizes();
+  for (const std::int32_t id : alive) beat(id);
+  node.clock.advance_ms(1600);
+  ASSERT_FALSE(node.active->balancer().awaits_sizes());
+  EXPECT_THAT(node.active->balancer().status().nodes[0].stop_risks, ElementsAre(HasSubstr("in sync: 3.")));
   kill(3);
   EXPECT_THAT(status().nodes[0].stop_risks, ElementsAre(HasSubstr("below min.insync.replicas")));
   EXPECT_EQ(status().nodes[2].bytes, -1);
