@@ -240,8 +240,9 @@ constexpr SchemaRow kSchemas[] = {
      "name:string! name_format:string? value:string? value_format:string?"},
     {"RecordLineSchema",
      "The meaning of a schema id. The first line of a page with a digest has the bundle: the referenced "
-     "schemas, and then the schema itself. An import ignores the other fields.",
-     "digest:string bundle:map[] cluster_id:string has_registry_topic:boolean"},
+     "schemas, and then the schema itself. A guessed schema may be from another registry. An import ignores "
+     "the other fields.",
+     "digest:string bundle:map[] is_guessed:boolean cluster_id:string has_registry_topic:boolean"},
     {"RecordLine",
      "A record with its stored bytes, as text or base64; an import also takes json. It ignores offset, "
      "timestamp_type, fields and what was decoded. The fields from topic on are for the lines of kcat -J.",

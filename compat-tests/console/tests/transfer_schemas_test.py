@@ -101,11 +101,35 @@ def test_equal_cluster_ids_do_not_prove_equal_schemas(new_service):
 def test_an_outage_of_the_registry_stops_only_imports_that_need_it(source, target):
     source.url = target.url = f"http://127.0.0.1:{free_ports(1)[0]}"
     lines = source.run("export", "orders").stdout
-    assert source.run("import", "stock", stdin=lines).stderr == b"Imported 2 records.\n"
+    done = source.run("import", "stock", stdin=lines)
+    assert done.returncode == 0 and b"did not confirm the schema ids" in done.stderr
     assert read(source.service, "stock") == read(source.service, "orders")
     refused = target.run("import", "orders", stdin=lines)
     assert refused.returncode == 1 and b"2 means another schema" in refused.stderr
     assert read(target.service, "orders") == []
+
+
+def test_the_topic_of_another_registry_changes_no_id_silently(source, target):
+    write(target.service, "orders", [{"value": framed(2, ORDER)}])  # with the registry of `source`
+    target.url = f"http://127.0.0.1:{free_ports(1)[0]}"
+    for registry in (True, False):
+        lines = target.run("export", "orders", registry=registry).stdout
+        for topic, code in (("orders", 1), ("stock", 0)):
+            done = source.run("import", topic, "--dry-run", stdin=lines)
+            assert done.returncode == code and b"may belong to another registry" in done.stderr
+
+
+def test_ids_without_digests_get_a_warning_unless_they_seem_to_be_numbers(target):
+    large = 1 << 18
+    call("PUT", f"{target.url}/mode/large", {"mode": "IMPORT"})
+    assert register(target.url, "large", record_type("Large"), id=large, version=1) == large
+    header = {"name": "__value_schema_id", "value": framed(large + 1, b"").decode()}
+    for line, warns in (({"key": framed(2, b"abc").decode()}, True),
+                        ({"key": framed(9, b"abc").decode()}, False),
+                        ({"value": framed(large, b"").decode()}, True),
+                        ({"value": "abc", "headers": [header]}, True)):
+        done = target.run("import", "orders", stdin=json.dumps(line).encode(), registry=False)
+        assert done.returncode == 0 and (b"stay unchanged" in done.stderr) == warns
 
 
 def test_mirrored_registries_need_no_option(source, new_service):
@@ -170,3 +194,10 @@ def test_an_export_reports_what_it_cannot_decode(source):
     assert b"may have a schema" not in done.stderr
     assert [b"value_decoding_error" in one for one in done.stdout.splitlines()] == [False, False, True, True]
     assert source.run("import", "stock", stdin=done.stdout).returncode == 0
+
+
+def test_a_guid_that_travels_without_its_schema_gets_warnings(source):
+    write(source.service, "stock", [{"value": ORDER, "headers": [("__value_schema_id", b"\1" * 17)]}])
+    done = source.run("export", "stock", registry=False)
+    assert b"1 record may have a schema" in done.stderr
+    assert b"stay unchanged" in source.run("import", "orders", stdin=done.stdout).stderr

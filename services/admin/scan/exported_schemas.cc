@@ -43,12 +43,15 @@ Json ExportedSchemas::marks_of(const Record& record) {
     const Part part(record, is_key);
     const Framed framed = judge(part);
     if (framed == Framed::kUnknown &&
-        (part.is_decoded || is_likely_frame(*part.frame, part.bytes.size(), is_key)))
+        (part.is_decoded || part.is_in_header || is_likely_frame(*part.frame, part.bytes.size(), is_key)))
       is_missing = true;
     if (framed != Framed::kYes) continue;
     Known& known = look_up(part);
     Json& mark = marks[is_key ? "key_schema" : "value_schema"];
     mark["digest"] = known.found->digest;
+    if (known.found->is_from_topic &&
+        (job_.service.has_registry() || !known.found->has_subject_of(topic_, is_key)))
+      mark["is_guessed"] = true;
     // An import leaves out aborted records, and so their bundles.
     if (!record.is_aborted && !std::exchange(known.is_sent[is_key], true))
       mark["bundle"] = known.found->bundle;
@@ -62,8 +65,7 @@ Json ExportedSchemas::marks_of(const Record& record) {
 ExportedSchemas::Framed ExportedSchemas::judge(const Part& part) {
   if (!part.frame) return Framed::kNo;
   Known& known = look_up(part);
-  if (known.found && (part.is_in_header ||
-                      std::ranges::count(known.found->subjects, client::subject_of(topic_, part.is_key)) > 0))
+  if (known.found && (part.is_in_header || known.found->has_subject_of(topic_, part.is_key)))
     return Framed::kYes;
   if (known.is_absent || (part.may_be_long() && has_longs_[part.is_key])) return Framed::kNo;
   if (known.found && part.is_decoded) return Framed::kYes;

@@ -8,6 +8,10 @@ namespace {
 constexpr const char* kUncheckedIds =
     "Some records seem to have schema ids, which stay unchanged and unchecked. With another registry than "
     "their original one, they may mean other schemas. ";
+constexpr const char* kGuessedSchemas =
+    "The export took schemas from a topic that may belong to another registry than that of the producers. "
+    "To be sure, export with --schema-registry while that registry answers.";
+constexpr std::size_t kMaxUnmarkedIds = 5;
 
 bool is_bundle_digest(std::string_view text) {
   return text.size() == 16 && text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
@@ -37,14 +41,18 @@ void ImportedSchemas::add(const Json& line, NewRecord& record) {
     const char* const name = is_key ? "key_schema" : "value_schema";
     const Json* mark = JsonFields(line).any(name);
     if (mark == nullptr || !mark->contains("digest")) {
-      if (is_likely_frame(*frame, bytes->size(), is_key))
-        warnings_.insert(concat(kUncheckedIds, "Their lines have no schemas."));
+      if (is_likely_frame(*frame, bytes->size(), is_key) || schema_header_in(record.headers, is_key))
+        has_unmarked_frame_ = true;
+      else if (frame->guid.empty())
+        unmarked_ids_.insert(frame->id);
+      if (unmarked_ids_.size() > kMaxUnmarkedIds) unmarked_ids_.erase(std::prev(unmarked_ids_.end()));
       continue;
     }
     JsonFields fields(*mark);
     const std::string digest = fields.required_text("digest");
     if (!is_bundle_digest(digest)) fields.fail("'digest' must have 16 hexadecimal digits.");
-    named_[{frame->id, frame->guid, digest, is_key}].push_back(&record);
+    named_[{frame->id, frame->guid, digest, is_key, fields.boolean("is_guessed").value_or(false)}].push_back(
+        &record);
     if (const Json* bundle = fields.array("bundle")) bundles_[digest] = bundle;
     if (!fields.error().empty()) job_.bad_request(concat(name, ": ", fields.error()));
   }
@@ -68,6 +76,18 @@ void ImportedSchemas::apply(bool is_dry_run) {
             "write the same keys.");
     }
   }
+  if (!job_.failed()) warn_of_unmarked_ids();
+}
+
+// Bytes that may be a number can get another meaning only if the target knows their id.
+void ImportedSchemas::warn_of_unmarked_ids() {
+  for (const std::int32_t id : unmarked_ids_) {
+    if (has_unmarked_frame_) break;
+    const auto here = finder_.find({id});
+    if (!here && !here.error().is_about_schema()) break;
+    has_unmarked_frame_ = here.has_value();
+  }
+  if (has_unmarked_frame_) warnings_.insert(concat(kUncheckedIds, "Their lines have no schemas."));
 }
 
 std::int32_t ImportedSchemas::id_for(const Named& named, const std::string& topic, bool is_dry_run) {
@@ -76,19 +96,27 @@ std::int32_t ImportedSchemas::id_for(const Named& named, const std::string& topi
   const auto here = finder_.find({named.id, named.guid});
   // A schema that this import has registered for keys also needs the subject of values, and the reverse.
   const bool needs_subject = ids_.contains({named.digest, !named.is_key}) && bundles_.contains(named.digest);
-  if (here && here->digest == named.digest && !needs_subject) return named.id;
+  const bool is_same = here && here->digest == named.digest;
+  if (is_same && here->is_from_topic && job_.service.has_registry())
+    warnings_.insert(
+        "The registry did not confirm the schema ids. They match the cluster's topic of schemas, which may "
+        "belong to another registry.");
+  if (is_same && !needs_subject) return named.id;
+  // The clusters may share this registry, and a new id would then give the records another meaning.
+  const bool is_contested = named.is_guessed && here && !is_same && here->has_subject_of(topic, named.is_key);
   const bool is_down = !here && here.error().may_pass();
-  auto id = is_down ? unexpected(error_of_registry(here.error())) : map_schema(named, topic, is_dry_run);
+  auto id = is_down        ? unexpected(error_of_registry(here.error()))
+            : is_contested ? unexpected(ClusterError(ClusterError::Kind::kBadRequest, kGuessedSchemas))
+                           : map_schema(named, topic, is_dry_run);
   if (id) return *id;
   const bool is_denied = !here && (here.error().status() == 401 || here.error().status() == 403);
   if (is_denied && id.error().kind != ClusterError::Kind::kRetriable) {
     warnings_.insert(concat(kUncheckedIds, here.error().message, " ", id.error().message));
     return named.id;
   }
-  const char* const finding =
-      here ? (here->digest == named.digest ? "lacks a subject" : "means another schema")
-      : here.error().code == client::RegistryError::kNoSchema ? "is unknown"
-                                                              : "cannot be checked";
+  const char* const finding = here ? (is_same ? "lacks a subject" : "means another schema")
+                              : here.error().code == client::RegistryError::kNoSchema ? "is unknown"
+                                                                                      : "cannot be checked";
   id.error().message = concat(
       "The schema id ", named.guid.empty() ? concat(named.id) : named.guid, " ", finding, " in the target. ",
       id.error().message, " To write the bytes unchanged, use --keep-schema-ids or keep_schema_ids=true.");
@@ -118,6 +146,7 @@ Outcome<std::int32_t> ImportedSchemas::map_schema(const Named& named, const std:
   warnings_.insert(
       "The records get the ids that their schemas have in this registry. A missing schema becomes the latest "
       "version of its subject.");
+  if (named.is_guessed) warnings_.insert(kGuessedSchemas);
   return ids_[{named.digest, named.is_key}] = id;
 }
 

@@ -25,11 +25,12 @@ class ImportedSchemas {
   struct Named {
     std::int32_t id;  // first, so that older schemas are registered first
     std::string guid, digest;
-    bool is_key;
+    bool is_key, is_guessed;
 
     auto operator<=>(const Named&) const = default;
   };
 
+  void warn_of_unmarked_ids();
   std::int32_t id_for(const Named& named, const std::string& topic, bool is_dry_run);
   Outcome<std::int32_t> map_schema(const Named& named, const std::string& topic, bool is_dry_run);
 
@@ -38,6 +39,8 @@ class ImportedSchemas {
   BundleFinder finder_;
   std::set<std::string>& warnings_;
   std::map<Named, std::vector<NewRecord*>> named_;
+  std::set<std::int32_t> unmarked_ids_;  // a sample of those that may be other data
+  bool has_unmarked_frame_ = false;
   std::map<std::string, const Json*> bundles_;                // by digest
   std::map<std::pair<std::string, bool>, std::int32_t> ids_;  // by digest and is_key
 };

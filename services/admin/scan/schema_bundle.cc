@@ -1,5 +1,6 @@
 #include "services/admin/scan/schema_bundle.h"
 
+#include "client/registry/record_frame.h"
 #include "common/encoding/hex.h"
 #include "common/hashing/digest.h"
 #include "network/http/urls.h"
@@ -103,6 +104,10 @@ bool is_likely_frame(const serde::Frame& frame, std::size_t bytes, bool is_key) 
   return bytes == sizeof(std::int64_t) ? !is_key && frame.id < 1 << 16 : frame.id < 1 << 18;
 }
 
+bool FoundBundle::has_subject_of(const std::string& topic, bool is_key) const {
+  return std::ranges::count(subjects, client::subject_of(topic, is_key)) > 0;
+}
+
 client::FromRegistry<FoundBundle> BundleFinder::find(const serde::Frame& frame) {
   if (!job_.service.has_registry()) return in_topic(frame);
   auto served = in_registry(frame);
@@ -152,7 +157,9 @@ client::FromRegistry<FoundBundle> BundleFinder::in_topic(const serde::Frame& fra
   std::vector<std::string> subjects;
   subjects.reserve(entry->versions.size());
   for (const SubjectVersion& version : entry->versions) subjects.push_back(version.first);
-  return fetch.run(entry->source, std::move(subjects));
+  auto bundle = fetch.run(entry->source, std::move(subjects));
+  if (bundle) bundle->is_from_topic = true;
+  return bundle;
 }
 
 serde::SchemaPtr parse_bundle(const FoundBundle& found) {

@@ -21,6 +21,9 @@ struct FoundBundle {
   Json bundle = {};
   std::string digest = {};  // 16 hexadecimal digits, which do not depend on ids, subjects and versions
   std::vector<std::string> subjects = {};  // that have the schema
+  bool is_from_topic = false;              // which can belong to another registry than that of the producers
+
+  bool has_subject_of(const std::string& topic, bool is_key) const;
 };
 
 // Finds what a frame means in the job's cluster, with the caller's rights. Asks the registry, or else reads
