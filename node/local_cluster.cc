@@ -5,12 +5,17 @@
 #include <thread>
 
 #include "common/host_port.h"
+#include "common/logging.h"
 #include "common/strings/text.h"
+#include "controller/node_notes.h"
 #include "node/seed/apply.h"
 #include "node/server_config.h"
+#include "storage/directories/log_directory.h"
 
 namespace barnabas::node {
 namespace {
+
+const Logger local_cluster_logger("node.LocalCluster");
 
 constexpr std::chrono::seconds kTimeToFollow(60);
 
@@ -54,6 +59,20 @@ broker::ConfigTexts texts_of(const LocalCluster::Settings& settings, std::size_t
 
 std::uint16_t port_of(std::string_view listener) {
   return parse_host_port(listener).value_or(HostPort()).port;
+}
+
+// A removed node cannot join with its directory. If this fails, the node's start gives the reason.
+void retire_removed_directory(const controller::MetadataImage& image, storage::FileSystem& files,
+                              const std::string& path) {
+  const auto read = storage::LogDirectory(files, path).read_identity();
+  const auto identity = read.value_or(std::nullopt);
+  if (!identity || !identity->directory_id ||
+      !controller::was_removed(image, identity->node_id, *identity->directory_id))
+    return;
+  const std::string retired = concat(path, ".", *identity->directory_id, ".removed");
+  if (files.rename(path, retired))
+    local_cluster_logger.warn("Node ", identity->node_id, " was removed, and returns empty. You can delete ",
+                              retired);
 }
 
 }  // namespace
@@ -118,6 +137,8 @@ Result<void, std::string> LocalCluster::gather() {
 }
 
 std::unique_ptr<Server> LocalCluster::new_server(std::size_t place) {
+  if (place > 1 && runs(1))
+    retire_removed_directory(*node(1).metadata().get(), *machine_.files, texts(place).at("log.dirs"));
   auto server = std::make_unique<Server>(texts(place), machine_);
   if (equip_) equip_(place, *server);
   return server;

@@ -66,6 +66,17 @@ def test_the_first_client_finds_the_whole_cluster(tmp_path):
         assert len(calls.partitions(address)["_schemas", 0]["ReplicaNodes"]) == 3
 
 
+def test_a_removed_node_returns_empty_at_the_next_start(tmp_path):
+    with cluster(tmp_path) as address:
+        fill(address, "orders")
+        run(PROGRAM, "nodes", "remove", 2, "-b", address)
+    for _ in range(2):
+        with cluster(tmp_path) as address:
+            check(address, "orders")
+            assert len(calls.metadata(address)["Brokers"]) == 3
+        assert len(list(tmp_path.glob("node-2.*.removed"))) == 1
+
+
 def test_a_server_and_a_cluster_share_a_folder(tmp_path):
     server = Broker(tmp_path)
     with cluster(server.data) as address:
