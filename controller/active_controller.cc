@@ -367,8 +367,11 @@ ActiveController::Decided<std::int64_t> ActiveController::register_broker(const 
   const bool is_new = replica_.latest()->broker(broker.id) == nullptr;
   auto decided = decide([&](const MetadataImage& image) {
     if (remote) {
-      if (ApiError error = check_registration(image, broker, sessions_.is_alive(broker.id, now_ms));
-          !error.ok())
+      // A node that ran alone stays unfenced after a clean stop.
+      const bool has_stopped = !is_new && broker.id == config_.node_id &&
+                               image.broker(broker.id)->epoch == broker.previous_broker_epoch;
+      const bool is_alive = !has_stopped && sessions_.is_alive(broker.id, now_ms);
+      if (ApiError error = check_registration(image, broker, is_alive); !error.ok())
         return Decision<ApiResult<std::int64_t>>{.records = {}, .reply = unexpected(std::move(error))};
     }
     return brokers_.register_broker(image, broker, next_offset());

@@ -49,6 +49,15 @@ def test_one_node_grows_into_three(nodes, before, after):
     check_grown(nodes)
 
 
+def test_the_old_node_does_not_wait_for_its_own_session_under_a_new_name(nodes):
+    run_alone(nodes[0], None)
+    name_controllers(nodes, BOOTSTRAP)
+    nodes[0].change({"advertised.listeners": f"PLAINTEXT://localhost:{nodes[0].port}"})
+    start_all(nodes)
+    expect.records(nodes, 100)
+    assert "session is still active" not in nodes[0].log()
+
+
 def test_controllers_that_log_in_with_scram_restart_together(nodes, tmp_path):
     """No snapshot has the user yet."""
     security = Security(tmp_path, "SASL_PLAINTEXT", "SCRAM-SHA-256")
