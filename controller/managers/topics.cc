@@ -333,7 +333,7 @@ ApiError TopicManager::plan_growth(const MetadataImage& image, const GrowTopic& 
     return {ErrorCode::kPolicyViolation, "The request adds too many partitions at once."};
   }
   const PartitionImage* first = topic->partition(0);
-  const std::size_t factor = first ? first->replicas.size() : 1;
+  const std::size_t factor = first ? first->replicas.size() - first->removing_replicas.size() : 1;
   std::vector<std::vector<std::int32_t>> replicas;
   if (wanted.assignments) {
     for (const auto& brokers : *wanted.assignments) {

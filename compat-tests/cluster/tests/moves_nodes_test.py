@@ -92,6 +92,16 @@ def test_a_rebalance_is_previewed_canceled_and_completed(three, stack):
     assert (again["moves_count"], again["outcome"]) == (0, "DONE")
 
 
+def test_a_partition_that_is_added_during_a_move_gets_the_factor_of_its_topic(three):
+    at = three.address
+    fill(three, [3])
+    answer(at, f"nodes remove 3 {SLOW} --no-wait")
+    wait("it moves", lambda: len(replicas(at)[0]) == 2)
+    three.tool("topics", "--alter", "--topic", "orders", "--partitions", "2")
+    wait("the partition", lambda: len(replicas(at)) == 2)
+    assert len(replicas(at)[1]) == 1
+
+
 def test_a_replaced_factor_is_not_reported_as_done(three, stack):
     fill(three, [1])
     waiting = begin(three.address, f"topic set-replicas orders -r 2 {SLOW}")
