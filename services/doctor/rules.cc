@@ -185,8 +185,9 @@ std::optional<Finding> missing_replicas(const Topic& topic, std::int32_t min_in_
   if (!too_few.empty())
     return finding(
         too_few, false, "has fewer replicas than min.insync.replicas.",
-        "Add replicas with a reassignment, or lower min.insync.replicas. Until then, acks=all "
-        "keeps fewer copies than the setting promises; older versions of Apache Kafka refuse the records.");
+        "Add replicas with barnabas topic set-replicas or a reassignment, or lower min.insync.replicas. "
+        "Until then, acks=all keeps fewer copies than the setting promises; older versions of Apache Kafka "
+        "refuse the records.");
   if (!behind.empty()) return finding(behind, false, "has replicas that are not in sync.", restart);
   return std::nullopt;
 }
