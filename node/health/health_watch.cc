@@ -41,8 +41,8 @@ void HealthWatch::start() {
 }
 
 void HealthWatch::stop() {
+  probes_.stop();  // While this hangs, the checks must still send the clients away.
   checks_.stop();
-  probes_.stop();
 }
 
 std::string HealthWatch::trouble() const {

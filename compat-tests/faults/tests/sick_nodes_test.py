@@ -98,6 +98,18 @@ def test_a_hung_node_names_the_cause_and_closes_connections(ward):
     cluster.wait_whole()
 
 
+def test_a_hung_node_closes_connections_while_it_stops(ward):
+    cluster = ward({"barnabas.flush": "group"})
+    sick, healthy = sick_and_healthy(cluster, "voter")
+    with socket.create_connection((sick.host.address, sick.port), 15) as client:
+        (sick.folder / "hung_syncs").touch()
+        assert not writes(cluster, healthy, sick.id - 1, 3)
+        sick.process.terminate()
+        assert client.recv(1) == b""
+    (sick.folder / "hung_syncs").unlink()
+    assert sick.process.wait(20) == 0
+
+
 @pytest.mark.parametrize("lag_ms", [2000, 30_000])
 def test_a_leader_that_its_followers_cannot_reach_is_replaced(ward, lag_ms):
     cluster = ward({"replica.lag.time.max.ms": lag_ms}, layout="sole", ids=(1, 2, 3, 9))
