@@ -565,7 +565,8 @@ void Broker::add_coordinator_apis() {
     for (PartitionLog* log :
          {&coordinators_.group_log, &coordinators_.transaction_log, &coordinators_.share_log})
       log->use({environment_.clock, environment_.scheduler,
-                [this] { return remote_->follower()->has_lease(); }, [this] { follower_hurry_.begin(); }});
+                [this] { return remote_->follower()->has_lease(); },
+                [this] { follower_hurry_.held().wake(); }});
   groups.use_persister(coordinators_.persister);
   add_share_group_apis(apis_, keep<ShareGroupService>(groups, metadata_, partitions_, coordinators_.persister,
                                                       own_client_.get()));

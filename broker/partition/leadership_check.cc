@@ -1,18 +1,23 @@
 #include "broker/partition/leadership_check.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace barnabas::broker {
 namespace {
 
-constexpr std::chrono::milliseconds kLeadershipPoll(25);
+constexpr std::int64_t kMaxLeadershipPollMs = 25;
 constexpr std::int64_t kLeadershipTimeoutMs = 1'000;
+// A controller can name a successor at any time, for example when a firewall refuses its connections. The
+// lease ends within 2 s after that, or within 5 s if a former controller still renews it.
+constexpr std::int64_t kOutlastsOldLeaseMs = 6'000;
 
 struct LeadershipDoubt {
   std::weak_ptr<Partition> partition;
   Partition::Committed done;
   std::int64_t since_ms = 0;
-  std::int64_t deadline_ms = 0;
+  std::int64_t asked_ms = 0;
+  bool is_strict = false;
   // The first fetch of a follower may be old, for example after a pause of this process. The second one
   // follows a response.
   int rounds = 2;
@@ -20,26 +25,29 @@ struct LeadershipDoubt {
 
 void resolve_doubt(const LeadershipCheck& check, LeadershipDoubt doubt) {
   using protocol::ErrorCode;
+  const std::int64_t waited_ms = check.clock.monotonic_ms() - doubt.asked_ms;
   const bool has_lease = check.has_lease();
   const auto partition = doubt.partition.lock();
   if (!partition || !partition->is_leader()) return doubt.done(ErrorCode::kNotLeaderOrFollower);
-  if (has_lease) return doubt.done(ErrorCode::kNone);
+  if (has_lease && (!doubt.is_strict || waited_ms >= kOutlastsOldLeaseMs))
+    return doubt.done(ErrorCode::kNone);
   while (partition->watermark().is_followed_after(doubt.since_ms)) {
     if (--doubt.rounds == 0) return doubt.done(ErrorCode::kNone);
     doubt.since_ms = check.clock.monotonic_ms();
   }
-  if (check.clock.monotonic_ms() >= doubt.deadline_ms) return doubt.done(ErrorCode::kRequestTimedOut);
+  if (!has_lease && waited_ms >= kLeadershipTimeoutMs) return doubt.done(ErrorCode::kRequestTimedOut);
   check.hurry_followers();
-  check.scheduler.after(kLeadershipPoll, [&check, open = std::move(doubt)]() mutable {
-    resolve_doubt(check, std::move(open));
-  });
+  const std::chrono::milliseconds pause(std::clamp<std::int64_t>(waited_ms / 4, 1, kMaxLeadershipPollMs));
+  check.scheduler.after(
+      pause, [&check, open = std::move(doubt)]() mutable { resolve_doubt(check, std::move(open)); });
 }
 
 }  // namespace
 
-void LeadershipCheck::run(const std::shared_ptr<Partition>& partition, Partition::Committed done) const {
+void LeadershipCheck::run(const std::shared_ptr<Partition>& partition, bool is_strict,
+                          Partition::Committed done) const {
   const std::int64_t now_ms = clock.monotonic_ms();
-  resolve_doubt(*this, {partition, std::move(done), now_ms, now_ms + kLeadershipTimeoutMs});
+  resolve_doubt(*this, {partition, std::move(done), now_ms, now_ms, is_strict});
 }
 
 }  // namespace barnabas::broker

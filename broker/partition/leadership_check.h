@@ -12,13 +12,13 @@ namespace barnabas::broker {
 // Thread-safe; it must outlive the callbacks of the scheduler.
 struct LeadershipCheck {
   // Calls `done` once, possibly before it returns: with NONE, NOT_LEADER_OR_FOLLOWER or REQUEST_TIMED_OUT.
-  // No lock may be held.
-  void run(const std::shared_ptr<Partition>& partition, Partition::Committed done) const;
+  // With `is_strict`, it asks the followers despite recent metadata. No lock may be held.
+  void run(const std::shared_ptr<Partition>& partition, bool is_strict, Partition::Committed done) const;
 
   const Clock& clock;
   Scheduler& scheduler;
-  std::function<bool()> has_lease;  // see MetadataFollower::has_lease
-  std::function<void()> hurry_followers;
+  std::function<bool()> has_lease;        // see MetadataFollower::has_lease
+  std::function<void()> hurry_followers;  // answers their waiting fetches
 };
 
 }  // namespace barnabas::broker

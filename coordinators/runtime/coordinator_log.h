@@ -64,8 +64,9 @@ class CoordinatorLog {
   // with the error that prevents it. From any thread, and possibly before it returns.
   virtual void when_committed(std::int32_t partition, Committed committed) = 0;
   // Calls `confirmed` once: with kNone if this broker still leads, or with an error if it may have been
-  // replaced. From any thread, and possibly before it returns.
-  virtual void confirm_leadership(std::int32_t /*partition*/, Committed confirmed) {
+  // replaced. Unless `is_strict`, that may be a few seconds old. From any thread, and possibly before it
+  // returns.
+  virtual void confirm_leadership(std::int32_t /*partition*/, bool /*is_strict*/, Committed confirmed) {
     confirmed(protocol::ErrorCode::kNone);
   }
   // Reads the committed records, skipping damaged parts. May block on the disk.

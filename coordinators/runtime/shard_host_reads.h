@@ -17,14 +17,16 @@ void ShardHost<C>::show(Query query, Failed failed) {
 }
 
 template <Core C>
-void ShardHost<C>::show_current(Query query, Failed failed) {
-  environment_.log.confirm_leadership(partition_, [weak = this->weak_from_this(), asked = std::move(query),
-                                                   refuse = std::move(failed)](ErrorCode error) mutable {
-    const auto self = weak.lock();
-    if (self == nullptr) return refuse(ErrorCode::kNotCoordinator);
-    if (error != ErrorCode::kNone) return refuse(coordinator_error(error));
-    self->show(std::move(asked), std::move(refuse));
-  });
+void ShardHost<C>::show_current(Query query, Failed failed, bool is_strict) {
+  environment_.log.confirm_leadership(partition_, is_strict,
+                                      [weak = this->weak_from_this(), asked = std::move(query),
+                                       refuse = std::move(failed)](ErrorCode error) mutable {
+                                        const auto self = weak.lock();
+                                        if (self == nullptr) return refuse(ErrorCode::kNotCoordinator);
+                                        if (error != ErrorCode::kNone)
+                                          return refuse(coordinator_error(error));
+                                        self->show(std::move(asked), std::move(refuse));
+                                      });
 }
 
 template <Core C>

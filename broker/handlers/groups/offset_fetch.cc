@@ -27,12 +27,11 @@ struct Question {
   std::vector<groups::FetchedTopic> refused;  // unknown topic ids, and hidden topics
 };
 
-groups::FetchedTopic refused_topic(const OffsetFetchRequest::OffsetFetchRequestTopics& topic,
-                                   ErrorCode error) {
+groups::FetchedTopic refused_topic(const groups::OffsetsTopic& topic, ErrorCode error) {
   groups::FetchedTopic out;
   out.name = topic.name;
   out.topic_id = topic.topic_id;
-  for (const std::int32_t partition : topic.partition_indexes) {
+  for (const std::int32_t partition : topic.partitions) {
     auto& result = out.partitions.emplace_back();
     result.index = partition;
     result.error = error;
@@ -55,7 +54,8 @@ Question question_of(const controller::MetadataImage& image, const Access& acces
     if (version >= kFirstOffsetFetchWithTopicIds) {
       const auto found = image.topic(topic.topic_id);
       if (found == nullptr) {
-        question.refused.push_back(refused_topic(topic, ErrorCode::kUnknownTopicId));
+        question.refused.push_back(
+            refused_topic({topic.name, topic.topic_id, topic.partition_indexes}, ErrorCode::kUnknownTopicId));
         continue;
       }
       topic.name = found->name;
@@ -64,12 +64,34 @@ Question question_of(const controller::MetadataImage& image, const Access& acces
       return !seen.insert(partition).second;
     });
     if (!access.allows_topic(Operation::kDescribe, topic.name)) {
-      question.refused.push_back(refused_topic(topic, ErrorCode::kTopicAuthorizationFailed));
+      question.refused.push_back(refused_topic({topic.name, topic.topic_id, topic.partition_indexes},
+                                               ErrorCode::kTopicAuthorizationFailed));
       continue;
     }
     topics.push_back({std::move(topic.name), topic.topic_id, std::move(topic.partition_indexes)});
   }
   return question;
+}
+
+// When librdkafka must look for another coordinator, it only asks again if a partition is unstable. Otherwise
+// its consumer never reads these partitions. Other clients stop at the group's error.
+void ask_coordinator_for_offsets(groups::GroupCoordinator& coordinator, Question&& question,
+                                 groups::Answerer<groups::FetchOffsetsReply> done) {
+  std::vector<groups::OffsetsTopic> stable;
+  if (question.command.require_stable && question.command.topics) stable = *question.command.topics;
+  coordinator.fetch_offsets(
+      std::move(question.command), [stable = std::move(stable), refused = std::move(question.refused),
+                                    done = std::move(done)](groups::FetchOffsetsReply&& fetched) mutable {
+        if (fetched.error == ErrorCode::kNone)
+          std::move(refused.begin(), refused.end(), std::back_inserter(fetched.topics));
+        else
+          fetched.topics.clear();
+        if (fetched.error == ErrorCode::kNotCoordinator ||
+            fetched.error == ErrorCode::kCoordinatorNotAvailable)
+          for (const groups::OffsetsTopic& topic : stable)
+            fetched.topics.push_back(refused_topic(topic, ErrorCode::kUnstableOffsetCommit));
+        done(std::move(fetched));
+      });
 }
 
 // Versions 0-7 have one group and use separate structs.
@@ -111,7 +133,6 @@ OffsetFetchResponse::OffsetFetchResponseGroup group_of(const controller::Metadat
   OffsetFetchResponse::OffsetFetchResponseGroup out;
   out.group_id = std::move(fetched.group_id);
   out.error_code = static_cast<std::int16_t>(fetched.error);
-  if (fetched.error != ErrorCode::kNone) return out;
   for (auto& topic : fetched.topics) {
     if (version >= kFirstOffsetFetchWithTopicIds && all && topic.topic_id.is_zero()) {
       // The offset was committed without a topic id. If no topic has this name now, there is no id to return.
@@ -135,9 +156,7 @@ OffsetFetchResponse response_of_one(groups::FetchOffsetsReply&& fetched,
   OffsetFetchResponse response;
   if (fetched.error != ErrorCode::kNone && version >= kFirstVersionWithGroupError) {
     response.error_code = static_cast<std::int16_t>(fetched.error);
-    return response;
-  }
-  if (fetched.error != ErrorCode::kNone && asked.topics) {
+  } else if (fetched.error != ErrorCode::kNone && asked.topics) {
     for (const auto& topic : *asked.topics) {
       auto& failed = fetched.topics.emplace_back();
       failed.name = topic.name;
@@ -180,12 +199,11 @@ void handle_offset_fetch(const dispatch::RequestContext& context, groups::GroupC
       refused.error = may_describe ? ErrorCode::kUnsupportedVersion : ErrorCode::kGroupAuthorizationFailed;
       return reply.send(response_of_one(std::move(refused), asked, version));
     }
-    return groups.fetch_offsets(
-        std::move(question.command), [access, asked = std::move(asked), refused = std::move(question.refused),
-                                      reply = std::move(reply)](groups::FetchOffsetsReply&& fetched) mutable {
+    return ask_coordinator_for_offsets(
+        groups, std::move(question),
+        [access, asked = std::move(asked),
+         reply = std::move(reply)](groups::FetchOffsetsReply&& fetched) mutable {
           hide_topics(access, !asked.topics, fetched);
-          if (fetched.error == ErrorCode::kNone)
-            std::move(refused.begin(), refused.end(), std::back_inserter(fetched.topics));
           reply.send(response_of_one(std::move(fetched), asked, reply.version()));
         });
   }
@@ -206,13 +224,13 @@ void handle_offset_fetch(const dispatch::RequestContext& context, groups::GroupC
     }
     Question question = question_of(*image, access, std::move(request.groups[i]), require_stable, version);
     const bool all = !question.command.topics.has_value();
-    groups.fetch_offsets(std::move(question.command), [gathering, access, image, i, all, version,
-                                                       refused = std::move(question.refused)](
-                                                          groups::FetchOffsetsReply&& fetched) mutable {
-      hide_topics(access, all, fetched);
-      std::move(refused.begin(), refused.end(), std::back_inserter(fetched.topics));
-      gathering->part([&](auto& parts) { parts[i] = group_of(*image, std::move(fetched), all, version); });
-    });
+    ask_coordinator_for_offsets(
+        groups, std::move(question),
+        [gathering, access, image, i, all, version](groups::FetchOffsetsReply&& fetched) mutable {
+          hide_topics(access, all, fetched);
+          gathering->part(
+              [&](auto& parts) { parts[i] = group_of(*image, std::move(fetched), all, version); });
+        });
   }
 }
 

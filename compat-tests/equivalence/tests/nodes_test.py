@@ -47,7 +47,10 @@ class Cluster:
         self.responses = {}  # by API, step and node
 
     def at(self, node, api, values, version=None):
-        return self.connections[node - 1].call(api, values, version)
+        answer = self.connections[node - 1].call(api, values, version)
+        if values.get("RequireStable") and answer.get("ErrorCode"):
+            answer["Topics"] = []  # see docs/differences.md
+        return answer
 
     def plain(self, value, ignored):
         if isinstance(value, dict):
