@@ -414,6 +414,19 @@ TEST_F(Tiering, MoveToAnotherDirectoryKeepsTheRemotePartAndItsTransactions) {
   EXPECT_EQ(aborted_at(*copy.log, 0), long_abort);
 }
 
+TEST_F(Tiering, MoveSkipsNoSegmentsThatLeaveTheDiskMeanwhile) {
+  leader.write(40);
+  ASSERT_TRUE(leader.log->delete_records_before(3));
+  const Buffer written = leader.consumed();
+  TieredReplica copy(world);
+  copy.files.set_trace([this, is_due = true](const std::string&) mutable {
+    if (std::exchange(is_due, false)) leader.tier();
+  });
+  while (extend_copy(*leader.log, *copy.log, 300).value() > 0) continue;
+  ASSERT_GT(leader.log->local_start_offset(), 90);
+  EXPECT_EQ(copy.consumed(), written);
+}
+
 TEST_F(Tiering, NewLeaderCountsOverlappingSegmentsOnce) {
   TieredReplica next(world, 1500);
   leader.write(35);
