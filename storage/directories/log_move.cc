@@ -61,6 +61,16 @@ StorageResult<Buffer> read_from(const Log& log, std::int64_t offset, std::int64_
   return Buffer();
 }
 
+// Segments that retention deletes meanwhile look like the gap of a compaction, so it then begins again.
+StorageResult<Buffer> read_next_for(const Log& log, Log& copy, std::int64_t max_bytes) {
+  for (;;) {
+    const std::int64_t local_start = log.local_start_offset();
+    if (auto done = cut_to_common(log, copy); !done) return std::unexpected(done.error());
+    auto bytes = read_from(log, copy.log_end_offset(), max_bytes);
+    if (log.local_start_offset() == local_start) return bytes;
+  }
+}
+
 // After a crash between the two names, only the copy is left, and its directory is the one that the
 // controller knows. A start then completes the move.
 StorageResult<void> exchange_directories(Log& log, Log& copy, const std::string& directory,
@@ -128,8 +138,7 @@ StorageResult<std::int64_t> extend_copy(const Log& log, Log& copy, std::int64_t 
       return std::unexpected(done.error());
   }
   if (log.is_damaged() || copy.is_damaged()) copy.health().set_damage(log.damage());
-  if (auto done = cut_to_common(log, copy); !done) return std::unexpected(done.error());
-  auto bytes = read_from(log, copy.log_end_offset(), max_bytes);
+  auto bytes = read_next_for(log, copy, max_bytes);
   if (!bytes) return std::unexpected(bytes.error());
   std::vector<BatchView> batches;
   records::BatchSplitter splitter(*bytes);
