@@ -4,11 +4,12 @@ Each version of Kafka writes topics, records, configurations and offsets of a gr
 same and continue, and so must Kafka afterwards. Barnabas is killed once and stopped once.
 """
 import contextlib
+import subprocess
 from functools import partial
 
 import pytest
 
-from harness.broker import Broker, Kafka, install_kafka
+from harness.broker import PROGRAM, Broker, Kafka, install_kafka
 from harness.steps import Steps
 from harness.waiting import wait
 
@@ -61,6 +62,8 @@ class Journey:
                  pairs)
         tool("consumer-groups --reset-offsets --execute --group readers --topic orders --to-latest")
         tool(f"topics --create --topic by-{mark} --partitions 2 --config retention.ms=7200000")
+        if not isinstance(self.broker, Kafka):  # Kafka must accept the balancer's notes in the metadata log.
+            subprocess.run([PROGRAM, "nodes", "rebalance", "-b", self.broker.address], check=True, timeout=60)
         self.known = self.view()
         assert f"by-{mark}" in "".join(self.known)
 
