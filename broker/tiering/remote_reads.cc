@@ -6,7 +6,16 @@
 namespace barnabas::broker {
 namespace {
 
-constexpr std::chrono::milliseconds kTidyInterval(50);
+constexpr std::chrono::milliseconds kTidyInterval(50), kSlowTidyInterval(5'000);
+constexpr std::string_view kRemoteFetchRate = "remote.log.manager.fetch.max.bytes.per.second";
+
+// Kafka's default is too low for a store with latency. Each thread needs about 1 MiB of a container.
+Work remote_reader_threads(const TieringParts& parts, const Work& kind) {
+  constexpr std::string_view kKey = "remote.log.reader.threads";
+  if (parts.shared.configs.layers()->is_set(kKey)) return kind.with_threads(parts.threads(kKey));
+  const std::size_t fitting = shares::kRemoteCache.up_to(shares::kUnlimited).size() >> 20;
+  return kind.with_threads(std::clamp<std::size_t>(fitting, 4, kind.threads));
+}
 
 // Clients repeat a request after both errors.
 std::unexpected<storage::StorageError> as_storage_error(const storage::StoreError& error) {
@@ -20,22 +29,30 @@ std::unexpected<storage::StorageError> as_storage_error(const storage::StoreErro
 RemoteReads::RemoteReads(TieringParts& parts)
     : parts_(parts),
       quota_(parts.clock, quota_samples(*parts.shared.configs.layers(), "remote.log.manager.fetch")),
+      indexes_(parts.clock),
+      ahead_(parts.store, parts.clock,
+             {[this](Task task) { fast_readers_.run(std::move(task)); },
+              [this](std::int64_t bytes) {
+                quota_.record(bytes);
+                parts_.health.read_bytes.add(bytes);
+              }}),
       cache_(parts.clock,
-             {[this] {
-                quota_.set_rate(parts_.setting("remote.log.manager.fetch.max.bytes.per.second"));
-                return !quota_.is_exceeded();
-              },
+             {[this] { return may_load(); },
               [this](storage::ReadCache::Load wanted) {
-                readers_.run([this, wanted = std::move(wanted)] { load(wanted); });
+                ++running_loads_;
+                WorkQueue& queue = wanted.ahead_bytes > 0 ? fast_readers_ : readers_;
+                queue.run([this, wanted = std::move(wanted)] { load(wanted); });
               }},
              {}),
-      readers_(work::kRemoteReads.with_threads(parts.threads("remote.log.reader.threads"))),
-      searchers_(work::kRemoteSearches.with_threads(parts.threads("remote.log.reader.threads"))) {}
+      readers_(remote_reader_threads(parts, work::kRemoteReads)),
+      searchers_(remote_reader_threads(parts, work::kRemoteSearches)),
+      fast_readers_(remote_reader_threads(parts, work::kRemoteReadAhead)) {}
 
 void RemoteReads::stop() {
   tidying_.stop();
   readers_.stop();
   searchers_.stop();
+  fast_readers_.stop();
 }
 
 std::chrono::milliseconds RemoteReads::fetch_wait() const {
@@ -55,6 +72,13 @@ storage::StorageResult<void> RemoteReads::read(const storage::Log& log, const st
   return done ? storage::StorageResult<void>() : as_storage_error(done.error());
 }
 
+// The quota counts a load only at its end, so a low rate also limits the loads at a time.
+bool RemoteReads::may_load() {
+  const std::int64_t rate = parts_.setting(kRemoteFetchRate);
+  quota_.set_rate(rate);
+  return running_loads_ <= rate / shares::kMiB && !quota_.is_exceeded();
+}
+
 void RemoteReads::load(const storage::ReadCache::Load& wanted) {
   const storage::RemotePartition& name = wanted.key.partition;
   const auto partition = parts_.partitions.find(name.topic_id, name.name.partition);
@@ -68,10 +92,7 @@ void RemoteReads::load(const storage::ReadCache::Load& wanted) {
     parts_.health.note(name.name, StoreWork::kRead, without_value(stretch));
   else
     stretch = unwanted;
-  if (stretch) {
-    quota_.record(stretch->memory_bytes);
-    parts_.health.read_bytes.add(stretch->memory_bytes);
-  }
+  --running_loads_;
   cache_.loaded(wanted.key, std::move(stretch));
   wake(name);
 }
@@ -80,8 +101,9 @@ storage::StoreResult<storage::Stretch> RemoteReads::read_stretch(const storage::
                                                                  const storage::ReadCache::Load& wanted) {
   const auto remote = segments_of(log, wanted.key.offset);
   if (!remote) return unexpected(remote.error());
-  return storage::RemoteReader(parts_.store, **remote, log)
-      .read(wanted.key.offset, wanted.bytes, wanted.known);
+  const storage::RemoteReader reader(parts_.store, **remote, log, {&indexes_, &ahead_});
+  reader.read_ahead(wanted.known, std::min(wanted.ahead_bytes, parts_.setting(kRemoteFetchRate)));
+  return reader.read(wanted.key.offset, wanted.bytes, wanted.known);
 }
 
 storage::StoreResult<std::shared_ptr<storage::RemoteLog>> RemoteReads::segments_of(const storage::Log& log,
@@ -103,8 +125,10 @@ storage::StorageResult<std::optional<storage::TimestampOffset>> RemoteReads::sea
     return storage::fail(storage::StorageErrorCode::kStoreUnavailable, "The search needs the object store");
   }
   const auto remote = segments_of(log, log.log_start_offset());
-  const auto found = remote ? storage::RemoteReader(parts_.store, **remote, log).search(timestamp)
-                            : unexpected(remote.error());
+  const auto found = remote
+                         ? storage::RemoteReader(parts_.store, **remote, log, {&indexes_}).search(timestamp)
+                         : unexpected(remote.error());
+  tidying_.within(kSlowTidyInterval);
   if (found) return *found;
   parts_.health.note(log.partition(), StoreWork::kRead, without_value(found));
   return as_storage_error(found.error());
@@ -112,6 +136,8 @@ storage::StorageResult<std::optional<storage::TimestampOffset>> RemoteReads::sea
 
 void RemoteReads::tidy() {
   for (const storage::RemotePartition& partition : cache_.tidy()) wake(partition);
+  if (ahead_.tidy()) tidying_.within(kSlowTidyInterval);
+  if (indexes_.tidy()) tidying_.within(kSlowTidyInterval);
   if (!cache_.is_empty()) tidying_.within(kTidyInterval);
 }
 

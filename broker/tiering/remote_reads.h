@@ -6,6 +6,8 @@
 #include "common/resources/repeated_task.h"
 #include "common/resources/work_queue.h"
 #include "storage/log/remote_tier.h"
+#include "storage/remote/index_cache.h"
+#include "storage/remote/read_ahead.h"
 #include "storage/remote/read_cache.h"
 
 namespace barnabas::broker {
@@ -24,6 +26,7 @@ class RemoteReads final : public storage::RemoteTier {
   std::chrono::milliseconds search_timeout() const override;
 
  private:
+  bool may_load();
   void load(const storage::ReadCache::Load& wanted);
   storage::StoreResult<storage::Stretch> read_stretch(const storage::Log& log,
                                                       const storage::ReadCache::Load& wanted);
@@ -35,9 +38,13 @@ class RemoteReads final : public storage::RemoteTier {
 
   TieringParts& parts_;
   ReplicationQuota quota_;
+  std::atomic<std::int64_t> running_loads_ = 0;
+  storage::IndexCache indexes_;
+  storage::ReadAhead ahead_;
   storage::ReadCache cache_;
   RepeatedTask tidying_{work::kRemoteCache, [this] { tidy(); }};
   WorkQueue readers_, searchers_;
+  WorkQueue fast_readers_;  // Their loads and downloads do not wait for those of many slow partitions.
 };
 
 }  // namespace barnabas::broker

@@ -29,8 +29,9 @@ inline constexpr Work kScheduled[] = {kSyncs,       kDiskReads, kReplication, kC
 
 // Kafka's settings for tiered storage replace these numbers.
 inline constexpr Work kRemoteCopies{"remote-copy", 10};
-inline constexpr Work kRemoteReads{"remote-read", 10};
-inline constexpr Work kRemoteSearches{"remote-search", 10};
+inline constexpr Work kRemoteReads{"remote-read", 48};
+inline constexpr Work kRemoteReadAhead{"remote-ahead", 48};
+inline constexpr Work kRemoteSearches{"remote-search", 32};
 inline constexpr Work kRemoteStarts{"remote-start", 2};
 
 // Eight routes run at a time. The further threads wait, and a small container has fewer of them.

@@ -98,14 +98,19 @@ StoreResult<Manifest> PartitionObjects::manifest(const RemoteSegment& segment) c
 StoreResult<Buffer> PartitionObjects::index(const RemoteSegment& segment, IndexKind kind) const {
   const auto described = manifest(segment);
   if (!described) return std::unexpected(described.error());
-  if (kind == IndexKind::kTransactions && !described->segment.may_have_aborts) return Buffer();
-  const Manifest::Part part = described->parts[static_cast<std::size_t>(kind)];
+  return index(*described, kind);
+}
+
+StoreResult<Buffer> PartitionObjects::index(const Manifest& described, IndexKind kind) const {
+  const RemoteSegment& segment = described.segment;
+  if (kind == IndexKind::kTransactions && !segment.may_have_aborts) return Buffer();
+  const Manifest::Part part = described.parts[static_cast<std::size_t>(kind)];
   const auto size = static_cast<std::size_t>(part.bytes);
   const std::string object = key(segment, kIndexesSuffix);
-  Buffer content(size + (described->has_crcs() ? Manifest::kCrcBytes : 0));
+  Buffer content(size + (described.has_crcs() ? Manifest::kCrcBytes : 0));
   if (auto done = get_exactly(store_, object, part.position, content); !done)
     return std::unexpected(done.error());
-  if (described->has_crcs() &&
+  if (described.has_crcs() &&
       load_be<std::uint32_t>(&content[size]) != crc_of_part(segment, ByteView(content).first(size)))
     return corrupt(concat(object, " has a wrong checksum"));
   content.resize(size);

@@ -39,6 +39,7 @@ class PartitionObjects {
                                    std::int64_t bytes) const;
   StoreResult<Manifest> manifest(const RemoteSegment& segment) const;
   StoreResult<Buffer> index(const RemoteSegment& segment, IndexKind kind) const;
+  StoreResult<Buffer> index(const Manifest& described, IndexKind kind) const;
   // For a log that begins at `start` and continues after the segment.
   StoreResult<RemotePrefix> prefix(const RemoteSegment& segment, std::int64_t start) const;
 

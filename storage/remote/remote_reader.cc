@@ -5,6 +5,8 @@
 #include "common/strings/text.h"
 #include "storage/log/index_file.h"
 #include "storage/log/log_timestamps.h"
+#include "storage/remote/index_cache.h"
+#include "storage/remote/read_ahead.h"
 
 namespace barnabas::storage {
 namespace {
@@ -13,6 +15,7 @@ using records::BatchView;
 using records::SplitOutcome;
 
 constexpr std::int64_t kSearchedAtOnce = 1 << 20;
+constexpr int kMaxSegmentsAhead = 32;
 // A damaged length must not take all memory. This is more than socket.request.max.bytes usually allows.
 constexpr std::int32_t kMaxRemoteBatch = 256 << 20;
 
@@ -45,15 +48,22 @@ Stretch sound_batches(const SharedBytes& window, const RemoteSegment& segment, c
 
 // The last of the leading entries for which `is_before` holds. A lost or damaged index has none.
 template <class Entry, class IsBefore>
-StoreResult<Entry> last_entry(const StoreResult<Buffer>& index, IsBefore is_before) {
+StoreResult<Entry> last_entry(const IndexCache::Index& index, IsBefore is_before) {
   if (!index && index.error().kind == StoreError::Kind::kUnavailable) return std::unexpected(index.error());
   Entry last;
-  for (std::size_t at = 0; index && at + Entry::kBytes <= index->size(); at += Entry::kBytes) {
-    const Entry entry = Entry::decode(index->data() + at);
+  for (std::size_t at = 0; index && at + Entry::kBytes <= (*index)->size(); at += Entry::kBytes) {
+    const Entry entry = Entry::decode((*index)->data() + at);
     if (entry.relative_offset < last.relative_offset || !is_before(entry)) break;
     last = entry;
   }
   return last;
+}
+
+// Whether the bytes are only the beginning of a batch, as opposed to a damaged one.
+bool is_cut_batch(ByteView bytes) {
+  if (bytes.size() < records::kBatchHeaderBytes) return true;
+  const auto batch = records::peek_batch(bytes, kMaxRemoteBatch);
+  return batch.outcome == SplitOutcome::kBatch && batch.size > bytes.size();
 }
 
 bool has_transactions(ByteView batches) {
@@ -65,8 +75,8 @@ bool has_transactions(ByteView batches) {
 
 }  // namespace
 
-RemoteReader::RemoteReader(ObjectStore& store, RemoteLog& remote, const Log& log)
-    : objects_(store, remote.partition()), remote_(remote), log_(log) {
+RemoteReader::RemoteReader(ObjectStore& store, RemoteLog& remote, const Log& log, ReaderCaches caches)
+    : objects_(store, remote.partition()), remote_(remote), log_(log), caches_(caches) {
   align(remote, log);
 }
 
@@ -101,12 +111,34 @@ StoreResult<Stretch> RemoteReader::read(std::int64_t offset, std::int64_t bytes,
   return stretch;
 }
 
+void RemoteReader::read_ahead(const RemotePlace& from, std::int64_t bytes) const {
+  if (caches_.ahead == nullptr) return;
+  bytes = std::min(bytes, caches_.ahead->reach_bytes());
+  std::int64_t offset = from.offset;
+  for (int count = 0; count < kMaxSegmentsAhead && bytes > 0 && offset < log_.local_start_offset(); ++count) {
+    const auto segment = remote_.at_or_after(offset);
+    // Where segments overlap, only the index has the position.
+    if (!segment || (segment->id != from.segment && segment->start != offset)) return;
+    const std::int64_t position = segment->id == from.segment ? from.position : 0;
+    if (!caches_.ahead->request(objects_.key(*segment), position, position + bytes, segment->bytes)) return;
+    bytes -= segment->bytes - position;
+    offset = segment->end;
+  }
+}
+
+IndexCache::Index RemoteReader::index_of(const RemoteSegment& segment, IndexKind kind) const {
+  if (caches_.indexes != nullptr) return caches_.indexes->index(objects_, segment, kind);
+  auto index = objects_.index(segment, kind);
+  if (!index) return std::unexpected(index.error());
+  return std::make_shared<const Buffer>(std::move(*index));
+}
+
 StoreResult<Stretch> RemoteReader::read_in(const RemoteSegment& segment, std::int64_t offset,
                                            std::int64_t bytes, const RemotePlace& known) const {
   if (known.segment == segment.id && known.offset <= offset) return read_on(segment, offset, bytes, known);
   if (offset > segment.start && segment.bytes > bytes) {
     const auto entry =
-        last_entry<OffsetEntry>(objects_.index(segment, IndexKind::kOffsets), [&](const OffsetEntry& one) {
+        last_entry<OffsetEntry>(index_of(segment, IndexKind::kOffsets), [&](const OffsetEntry& one) {
           return one.relative_offset <= offset - segment.start && one.position < segment.bytes;
         });
     if (!entry) return std::unexpected(entry.error());
@@ -126,9 +158,19 @@ StoreResult<Stretch> RemoteReader::read_on(const RemoteSegment& segment, std::in
                                            std::int64_t bytes, RemotePlace place) const {
   while (place.position < segment.bytes) {
     const std::int64_t left = segment.bytes - place.position;
-    const auto window = objects_.records(segment, place.position, std::min(bytes, left));
+    const auto window =
+        caches_.ahead != nullptr
+            ? caches_.ahead->take(objects_.key(segment), place.position, std::min(bytes, left))
+            : objects_.records(segment, place.position, std::min(bytes, left));
     if (!window && window.error().kind != StoreError::Kind::kCorrupt) return std::unexpected(window.error());
     Stretch stretch = sound_batches(window.value_or(SharedBytes()), segment, place, offset);
+    const auto keep_rest = [&] {
+      if (caches_.ahead == nullptr || bytes >= left) return;
+      const ByteView rest =
+          window->view.subspan(static_cast<std::size_t>(stretch.end.position - place.position));
+      if (is_cut_batch(rest)) caches_.ahead->put_back(objects_.key(segment), stretch.end.position, rest);
+    };
+    if (stretch.end.position > place.position) keep_rest();
     if (stretch.batches.size() > 0) return stretch;
     if (stretch.end.position > place.position) {
       place = stretch.end;
@@ -137,6 +179,7 @@ StoreResult<Stretch> RemoteReader::read_on(const RemoteSegment& segment, std::in
     const auto first = records::peek_batch(window ? window->view : ByteView(), kMaxRemoteBatch);
     const auto size = static_cast<std::int64_t>(first.size);
     if (first.outcome == SplitOutcome::kBatch && size > bytes && size <= left) {
+      keep_rest();
       bytes = size + static_cast<std::int64_t>(sizeof(std::int64_t));
       continue;
     }
@@ -160,14 +203,17 @@ StoreResult<std::vector<AbortedEntry>> RemoteReader::aborts(std::int64_t from, s
   for (std::int64_t offset = from; offset < needed_end;) {
     const auto segment = remote_.next_with_aborts(offset);
     if (!segment || segment->start >= needed_end) break;
-    const auto index = objects_.index(*segment, IndexKind::kTransactions);
-    if (!index) return std::unexpected(index.error());
+    const auto loaded = index_of(*segment, IndexKind::kTransactions);
+    if (!loaded) return std::unexpected(loaded.error());
+    const auto& index = *loaded;
     if (index->empty()) remote_.note_no_aborts(segment->id);
     for (std::size_t at = 0; at < index->size(); at += AbortedEntry::kBytes) {
       AbortedEntry entry;
       if (index->size() - at < AbortedEntry::kBytes || !AbortedEntry::decode(index->data() + at, entry) ||
-          entry.last_offset < segment->start || entry.last_offset >= segment->end)
+          entry.last_offset < segment->start || entry.last_offset >= segment->end) {
+        if (caches_.indexes != nullptr) caches_.indexes->forget(*segment, IndexKind::kTransactions);
         return corrupt(concat("The transaction index of ", objects_.key(*segment), " is damaged"));
+      }
       if (entry.last_offset < offset || entry.last_offset >= needed_end) continue;
       if (entry.first_offset < until) found->push_back(entry);
       // Transactions that end later begin at or above this offset.
@@ -196,7 +242,10 @@ StoreResult<std::optional<TimestampOffset>> RemoteReader::search(std::int64_t ti
         !done)
       return std::unexpected(done.error());
     if (!segment || segment->start >= local_start) return std::nullopt;
-    if (auto found = search_in(*segment, offset, timestamp); !found || *found) return found;
+    const auto look = [&] { return search_in(*segment, offset, timestamp); };
+    auto found =
+        caches_.indexes != nullptr ? caches_.indexes->searched(*segment, offset, timestamp, look) : look();
+    if (!found || *found) return found;
     offset = segment->end;
   }
 }
@@ -204,10 +253,9 @@ StoreResult<std::optional<TimestampOffset>> RemoteReader::search(std::int64_t ti
 StoreResult<std::optional<TimestampOffset>> RemoteReader::search_in(const RemoteSegment& segment,
                                                                     std::int64_t offset,
                                                                     std::int64_t timestamp) const {
-  const auto entry =
-      last_entry<TimeEntry>(objects_.index(segment, IndexKind::kTimes), [&](const TimeEntry& one) {
-        return one.timestamp < timestamp && one.relative_offset < segment.end - segment.start;
-      });
+  const auto entry = last_entry<TimeEntry>(index_of(segment, IndexKind::kTimes), [&](const TimeEntry& one) {
+    return one.timestamp < timestamp && one.relative_offset < segment.end - segment.start;
+  });
   if (!entry) return std::unexpected(entry.error());
   for (RemotePlace place{.offset = std::max(offset, segment.start + entry->relative_offset)};
        place.offset < segment.end;) {

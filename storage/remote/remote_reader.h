@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -31,14 +32,25 @@ struct Stretch {
 // Calls RemoteLog::align with the offsets and epochs of the log.
 void align(RemoteLog& remote, const Log& log);
 
+class IndexCache;
+class ReadAhead;
+
+// What the readers of a broker share. Without them, each call asks the store for all that it needs.
+struct ReaderCaches {
+  IndexCache* indexes = nullptr;
+  ReadAhead* ahead = nullptr;
+};
+
 // For one thread, which may block. The arguments outlive it.
 class RemoteReader {
  public:
   // Aligns `remote` with the log.
-  RemoteReader(ObjectStore& store, RemoteLog& remote, const Log& log);
+  RemoteReader(ObjectStore& store, RemoteLog& remote, const Log& log, ReaderCaches caches = {});
 
   // At most `bytes` from `offset` on, but at least one batch. A known place before it saves the index.
   StoreResult<Stretch> read(std::int64_t offset, std::int64_t bytes, const RemotePlace& known = {}) const;
+  // Begins to download about `bytes` from the end of a stretch on, also of later segments. Does not block.
+  void read_ahead(const RemotePlace& from, std::int64_t bytes) const;
   // False if the metadata alone shows that search() finds nothing.
   bool may_have(std::int64_t timestamp) const;
   // The first record of at least `timestamp`.
@@ -47,6 +59,7 @@ class RemoteReader {
   StoreResult<void> check_covered(std::int64_t from, std::int64_t until) const;
 
  private:
+  StoreResult<std::shared_ptr<const Buffer>> index_of(const RemoteSegment& segment, IndexKind kind) const;
   StoreResult<Stretch> read_in(const RemoteSegment& segment, std::int64_t offset, std::int64_t bytes,
                                const RemotePlace& known) const;
   StoreResult<Stretch> read_on(const RemoteSegment& segment, std::int64_t offset, std::int64_t bytes,
@@ -58,6 +71,7 @@ class RemoteReader {
   const PartitionObjects objects_;
   RemoteLog& remote_;
   const Log& log_;
+  const ReaderCaches caches_;
 };
 
 }  // namespace barnabas::storage

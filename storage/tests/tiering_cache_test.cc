@@ -6,6 +6,10 @@ namespace {
 // Each stretch has one record.
 class RemoteReadCache : public testing::Test {
  protected:
+  explicit RemoteReadCache(std::int64_t grown_bytes = 3200)
+      : cache(clock, {[this] { return has_quota; }, [this](ReadCache::Load load) { loads.push_back(load); }},
+              {3200, 100, 400, {6400, 1}, grown_bytes}) {}
+
   StoreResult<ReadResult> read(std::int32_t partition, std::int64_t offset) {
     ReadResult result;
     if (auto done = cache.read({{}, {"t", partition}}, {.offset = offset, .max_bytes = 400}, 100, result);
@@ -27,9 +31,7 @@ class RemoteReadCache : public testing::Test {
   std::deque<ReadCache::Load> loads;
   int finished = 0;
   bool has_quota = true;
-  ReadCache cache{clock,
-                  {[this] { return has_quota; }, [this](ReadCache::Load load) { loads.push_back(load); }},
-                  {3200, 100, 400, {6400, 1}, 3200}};
+  ReadCache cache;
 };
 
 TEST_F(RemoteReadCache, SlowLoadOutlivesItsFetchesAndIsNotRepeated) {
@@ -42,7 +44,7 @@ TEST_F(RemoteReadCache, SlowLoadOutlivesItsFetchesAndIsNotRepeated) {
   EXPECT_EQ(read(0, 0)->next_offset, 1);
   EXPECT_EQ(finished, 1);
   EXPECT_TRUE(loads.empty());
-  clock.advance_ms(60'000);
+  clock.advance_ms(90'000);
   cache.tidy();
   EXPECT_TRUE(cache.is_empty());
 }
@@ -63,10 +65,10 @@ TEST_F(RemoteReadCache, LoadsGrowForAReaderThatLosesItsStretchHalfway) {
     const ReadCache::Load load = std::exchange(loads, {}).at(0);
     sizes.push_back(load.bytes);
     cache.loaded(load.key, Stretch{.end = {.offset = offset + 10}, .memory_bytes = load.bytes});
-    clock.advance_ms(11'000);
+    clock.advance_ms(61'000);
     cache.tidy();
   }
-  EXPECT_EQ(sizes, (std::vector<std::int64_t>{25, 100, 400}));
+  EXPECT_EQ(sizes, (std::vector<std::int64_t>{25, 100, 100}));
 }
 
 TEST_F(RemoteReadCache, ManyPartitionsTakeTurnsWithinTheBudget) {
@@ -98,6 +100,43 @@ TEST_F(RemoteReadCache, LoadsForReadersThatHaveLeftDoNotHoldUpOthersForLong) {
     clock.advance_ms(60);
     cache.tidy();
   }
+}
+
+TEST_F(RemoteReadCache, SlowConsumerOfManyPartitionsLosesNoUnreadStretch) {
+  std::vector<std::int64_t> offsets(100);
+  int served = 0;
+  for (int fetch = 0; fetch < 20; ++fetch) {
+    for (std::int32_t partition = 0; std::int64_t& offset : offsets)
+      if (!read(partition++, offset)->is_pending) ++offset, ++served;
+    ASSERT_EQ(served, finished);
+    for (int paused_ms = 0; paused_ms < 15'000; paused_ms += 100) {
+      finish_loads();
+      clock.advance_ms(100);
+      cache.tidy();
+    }
+  }
+  EXPECT_GE(served, 19 * 8);
+}
+
+class GrowingReadCache : public RemoteReadCache {
+ protected:
+  GrowingReadCache() : RemoteReadCache(6400) {}
+};
+
+TEST_F(GrowingReadCache, FastReaderPassesASlowOneAndEvictsNothingOfIt) {
+  for (std::int32_t partition = 1; partition <= 100; ++partition) ASSERT_TRUE(read(partition, 0)->is_pending);
+  ASSERT_TRUE(read(0, 0)->is_pending);
+  finish_loads();
+  ASSERT_EQ(finished, 8);
+  clock.advance_ms(200);
+  EXPECT_EQ(cache.tidy().size(), 93u);  // Only the fast reader responds.
+  for (std::int64_t offset = 0; offset < 100; ++offset) {
+    EXPECT_EQ(read(0, offset)->is_pending, offset < 3) << offset;
+    for (const ReadCache::Load& load : loads) EXPECT_EQ(load.ahead_bytes > 0, offset > 1);
+    finish_loads();
+  }
+  EXPECT_EQ(finished, 108);
+  for (std::int32_t partition = 1; partition <= 8; ++partition) EXPECT_FALSE(read(partition, 0)->is_pending);
 }
 
 TEST_F(RemoteReadCache, TheLastStretchOfAPartitionMakesRoomWhenItIsRead) {

@@ -1,13 +1,14 @@
 #include "broker/handlers/records/apis.h"
 
 #include <algorithm>
-#include <atomic>
 #include <map>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/access.h"
 #include "broker/error_mapping.h"
+#include "common/mutex.h"
 #include "storage/files/cached_reads.h"
 #include "storage/log/log_timestamps.h"
 #include "storage/log/remote_tier.h"
@@ -226,8 +227,25 @@ std::vector<bool> repeated(const ListOffsetsRequest& request) {
   return repeated;
 }
 
+// Of a partition in the request and in the response.
+struct ListedPlace {
+  std::size_t topic = 0, partition = 0;
+};
+
+void set_found(ListOffsetsResponse& response, ListedPlace place, const Found& found) {
+  auto& partition = response.topics[place.topic].partitions[place.partition];
+  partition.error_code = static_cast<std::int16_t>(found ? ErrorCode::kNone : found.error());
+  if (!found) return;
+  partition.timestamp = found->timestamp;
+  partition.offset = found->offset;
+  partition.leader_epoch = found->leader_epoch;
+}
+
+// With `postponed`, it waits for neither disk nor object store. The partitions that need them are added
+// there, and get REQUEST_TIMED_OUT.
 ListOffsetsResponse list_offsets(const dispatch::RequestContext& context, const PartitionManager& partitions,
-                                 const ListOffsetsRequest& request) {
+                                 const ListOffsetsRequest& request,
+                                 std::vector<ListedPlace>* postponed = nullptr) {
   const Access access(context);
   const auto twice = repeated(request);
   std::size_t place = 0;
@@ -237,19 +255,19 @@ ListOffsetsResponse list_offsets(const dispatch::RequestContext& context, const 
     answered.name = topic.name;
     const bool may_describe = access.allows_topic(Operation::kDescribe, topic.name);
     for (const auto& wanted : topic.partitions) {
-      auto& partition = answered.partitions.emplace_back();
-      partition.partition_index = wanted.partition_index;
+      const ListedPlace listed{response.topics.size() - 1, answered.partitions.size()};
+      answered.partitions.emplace_back().partition_index = wanted.partition_index;
+      std::optional<storage::CachedReadsOnly> cached;
+      if (postponed != nullptr) cached.emplace();
       const bool is_repeated = twice[place++];
-      const Found found = !may_describe ? Found(unexpected(ErrorCode::kTopicAuthorizationFailed))
-                          : is_repeated ? Found(unexpected(ErrorCode::kInvalidRequest))
-                                        : look_up(context, partitions, request, topic.name, wanted);
-      if (!found) {
-        partition.error_code = static_cast<std::int16_t>(found.error());
-        continue;
+      Found found = !may_describe ? Found(unexpected(ErrorCode::kTopicAuthorizationFailed))
+                    : is_repeated ? Found(unexpected(ErrorCode::kInvalidRequest))
+                                  : look_up(context, partitions, request, topic.name, wanted);
+      if (postponed != nullptr && cached->has_missed()) {
+        postponed->push_back(listed);
+        found = unexpected(ErrorCode::kRequestTimedOut);
       }
-      partition.timestamp = found->timestamp;
-      partition.offset = found->offset;
-      partition.leader_epoch = found->leader_epoch;
+      set_found(response, listed, found);
     }
   }
   return response;
@@ -270,30 +288,46 @@ struct TieredSearch {
   const PartitionManager& partitions;
   ListOffsetsRequest request;
   dispatch::Reply<ListOffsetsResponse> reply;
-  std::atomic<bool> is_answered = false;
+  Mutex mutex = {};
+  ListOffsetsResponse response GUARDED_BY(mutex) = {};
+  std::size_t unfinished GUARDED_BY(mutex) = 0;  // partitions; 0 after the response
 
-  ListOffsetsResponse look() const { return list_offsets(context, partitions, request); }
-  void answer(const ListOffsetsResponse& response) {
-    if (!is_answered.exchange(true)) reply.send(response);
+  // Blocks. Returns true if it was the last partition.
+  bool finish(ListedPlace place) {
+    const auto& topic = request.topics[place.topic];
+    if (const MutexLock lock(mutex); unfinished == 0) return false;
+    const Found found = look_up(context, partitions, request, topic.name, topic.partitions[place.partition]);
+    const MutexLock lock(mutex);
+    if (unfinished == 0) return false;
+    set_found(response, place, found);
+    if (--unfinished == 0) reply.send(response);
+    return unfinished == 0;
+  }
+  void time_out() {
+    const MutexLock lock(mutex);
+    if (std::exchange(unfinished, 0) > 0) reply.send(response);
   }
 };
 
-// The first look does without the object store. Its response, with REQUEST_TIMED_OUT for the partitions that
-// need the store, is sent if the second look takes too long.
+// The partitions that need the object store are searched side by side. At the time-out, the response has
+// those that are finished. Searches that have begun go on, and the tier keeps their results for a retry.
 void search_both_tiers(storage::RemoteTier& tier, Scheduler& pool, std::shared_ptr<TieredSearch> search) {
   pool.run_blocking(work::kDiskReads, [&tier, &pool, search = std::move(search)] {
-    std::optional<storage::CachedReadsOnly> cached(std::in_place);
-    ListOffsetsResponse first = search->look();
-    const bool is_complete = !cached->has_missed();
-    cached.reset();
-    if (is_complete) return search->answer(first);
+    std::vector<ListedPlace> postponed;
+    auto first = list_offsets(search->context, search->partitions, search->request, &postponed);
+    if (postponed.empty()) return search->reply.send(first);
+    {
+      const MutexLock lock(search->mutex);
+      search->response = std::move(first);
+      search->unfinished = postponed.size();
+    }
     const std::chrono::milliseconds asked(search->request.timeout_ms);
-    const TimerId timer = pool.after(asked.count() > 0 ? asked : tier.search_timeout(),
-                                     [search, first = std::move(first)] { search->answer(first); });
-    tier.run_search([&pool, weak = std::weak_ptr(search), timer] {
-      if (const auto waiting = weak.lock()) waiting->answer(waiting->look());
-      pool.cancel(timer);
-    });
+    const TimerId timer =
+        pool.after(asked.count() > 0 ? asked : tier.search_timeout(), [search] { search->time_out(); });
+    for (const ListedPlace place : postponed)
+      tier.run_search([&pool, weak = std::weak_ptr(search), timer, place] {
+        if (const auto waiting = weak.lock(); waiting && waiting->finish(place)) pool.cancel(timer);
+      });
   });
 }
 
