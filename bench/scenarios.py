@@ -14,7 +14,7 @@ from brokers import Barnabas, Broker, Failure, Kafka
 from counted import Counted
 from http_lists import measure_lists
 from proxies import MOST_CONNECTIONS, SILENT_CONNECTIONS, Proxy
-from tiered_loads import many_segments, old_records
+from tiered_loads import distant_store, many_segments, old_records
 
 KIB = 1024
 MB = 1_000_000
@@ -506,6 +506,8 @@ SCENARIOS = [
              fresh=True, rounds=1, family="tiered"),
     Scenario("tiered-s3", "the same from MinIO", partial(old_records, uses_s3=True), fresh=True, rounds=1,
              family="tiered", alone=True),
+    Scenario("tiered-distant", "uploads, reads and searches in a store with latency", distant_store,
+             fresh=True, rounds=0, family="tiered", alone=True),
     Scenario("tiered-segments", "the cost of a segment among 1,000 and 100,000 remote ones", many_segments,
              fresh=True, rounds=0, family="tiered", alone=True),
     Scenario("proxy-produce-1mb", "through a proxy: 1 KiB records in 1 MB batches",

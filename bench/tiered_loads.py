@@ -4,13 +4,16 @@ import shutil
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from brokers import ROOT, Broker, Failure, Kafka
 
-sys.path.append(str(ROOT / "compat-tests"))
+sys.path.extend([str(ROOT / "compat-tests"), str(ROOT / "protocol/generator")])
+from tiered.bulk import VALUE_BYTES, BulkTopic
+from tiered.distant import DistantStore
 from tiered.minio import Minio
 from tiered.stores import Bucket, Folder, KafkaFolder, Store, tiering
 
@@ -28,10 +31,19 @@ def start_tiered(stack: contextlib.ExitStack, broker: Broker, uses_s3: bool) -> 
         store = Bucket(stack.enter_context(Minio(folder)))
     else:
         store = KafkaFolder(folder) if isinstance(broker, Kafka) else Folder(folder)
+    start_with(stack, broker, store)
+    return store
+
+
+def start_with(stack: contextlib.ExitStack, broker: Broker, store: Store) -> None:
     with broker.config.open("a") as config:
         config.writelines(f"{key}={value}\n" for key, value in {**tiering(), **store.settings}.items())
     stack.enter_context(broker)
-    return store
+
+
+def peak_rss_mib(broker: Broker) -> float:
+    status = Path(f"/proc/{broker.process.pid}/status").read_text()
+    return int(status.partition("VmHWM:")[2].split()[0]) / 1024
 
 
 def wait_offloaded(broker: Broker) -> int:
@@ -82,13 +94,59 @@ def old_records(load: "Load", broker: Broker, uses_s3: bool) -> "Figures":
         plain, cpu = download_mb_per_second(store), broker.cpu_seconds()
         read = load.run("consume", topic)
         rate, gigabytes = read["later_bytes"] / 1e6 / read["later_seconds"], read["bytes"] / 1e9
-        peak_kib = Path(f"/proc/{broker.process.pid}/status").read_text().partition("VmHWM:")[2].split()[0]
         return {"MB/s": rate, "download MB/s": plain, "rate / download": rate / plain,
                 "local MB/s": local["later_bytes"] / 1e6 / local["later_seconds"],
                 "broker CPU s/GB": (broker.cpu_seconds() - cpu) / gigabytes,
                 "copy CPU s/GB": copy_cpu / gigabytes, "live p99 us": alone, "meanwhile p99 us": beside,
                 "meanwhile / live p99": beside / alone, "beside local p99 us": beside_local,
-                "peak RSS MiB": int(peak_kib) / 1024}
+                "peak RSS MiB": peak_rss_mib(broker)}
+
+
+def distant_store(load: "Load", broker: Broker) -> "Figures":
+    """Each read has a topic of its own, so that it finds nothing in a cache."""
+    figures: Figures = {}
+
+    def written(name: str, partitions: int, megabytes: int, aborts: bool = False) -> BulkTopic:
+        store.has_delays = False
+        count = max(1, int(partitions * load.scale))
+        topic = BulkTopic(broker.address, name, count)
+        topic.write(int(megabytes * 1e6 * load.scale / count / VALUE_BYTES), aborts)
+        return topic
+
+    def offloaded(name: str, partitions: int, megabytes: int, aborts: bool = False) -> BulkTopic:
+        topic = written(name, partitions, megabytes, aborts)
+        topic.offload()
+        store.measure()
+        return topic
+
+    def measure(name: str, topic: BulkTopic, work: Callable[[BulkTopic], None] = BulkTopic.read) -> None:
+        begun = time.monotonic()
+        work(topic)
+        requests = sum(f" {topic.name}-" in line for line in store.requests)
+        figures[f"{name} MB/s"] = topic.written_bytes / 1e6 / (time.monotonic() - begun)
+        figures[f"{name} requests/GB"] = requests * 1e9 / topic.written_bytes
+
+    with contextlib.ExitStack() as stack:
+        stack.callback(shutil.rmtree, broker.folder / "store", ignore_errors=True)
+        store = stack.enter_context(DistantStore(broker.folder / "store"))
+        start_with(stack, broker, store.folder)
+        measure("aborted", offloaded("aborted", 1, 500, aborts=True))
+        one = written("one", 1, 500)
+        store.measure()
+        measure("upload", one, BulkTopic.offload)
+        store.measure()
+        measure("read", one)
+        measure("read 100", offloaded("many", 100, 500))
+        fast, slow = offloaded("fast", 1, 500), offloaded("slow", 100, 245)
+        with ThreadPoolExecutor() as pool:
+            reading = pool.submit(slow.read, lambda size: time.sleep(size / 15e6))
+            time.sleep(2 * load.scale)  # the slow consumer fills the cache
+            measure("beside slow", fast)
+            reading.result()
+        figures["slow: downloaded / read"] = (store.sent_bytes - fast.written_bytes) / slow.written_bytes
+        searched, begun = offloaded("searched", 120, 220), time.monotonic()
+        figures["search: answered %"] = 100 * searched.search_middle() / len(searched.partitions)
+        return {**figures, "search s": time.monotonic() - begun, "peak RSS MiB": peak_rss_mib(broker)}
 
 
 def many_segments(load: "Load", on_disk: Broker) -> "Figures":

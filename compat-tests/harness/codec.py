@@ -49,13 +49,13 @@ class Codec:
         self.message = message
         self.version = version
         self.flexible = version >= message.first_flexible
-        self.data = b""
+        self.data = memoryview(b"")
 
     def encode(self, values: Values) -> bytes:
         return self.put_struct(self.message.body, values)
 
-    def decode(self, data: bytes) -> Values:
-        self.data = data
+    def decode(self, data: bytes | memoryview) -> Values:
+        self.data = memoryview(data)
         return self.take_struct(self.message.body)
 
     def put_struct(self, struct_: Any, values: Values) -> bytes:
@@ -103,7 +103,7 @@ class Codec:
     def take(self, count: int) -> bytes:
         taken, self.data = self.data[:count], self.data[count:]
         assert len(taken) == count, f"{self.message.name} is too short"
-        return taken
+        return bytes(taken)
 
     def take_varint(self) -> int:
         value = shift = 0
@@ -170,4 +170,4 @@ def frame(api: str, version: int, values: Values, client_id: str = "test") -> by
 
 def parse(api: str, version: int, response: bytes) -> Values:
     codec = Codec(APIS[api].response, version)
-    return codec.decode(response[5 if codec.flexible and api != "ApiVersions" else 4:])
+    return codec.decode(memoryview(response)[5 if codec.flexible and api != "ApiVersions" else 4:])
