@@ -39,11 +39,11 @@ inline constexpr MemoryShare kOutgrownBuffers{kUnlimited, 32};  // that the allo
 inline constexpr MemoryShare kFetchSessions{kUnlimited, 16};    // for each of the three kinds
 
 // Tiered storage.
-inline constexpr MemoryShare kRemoteIndexes{32 * kMiB, 32};
-inline constexpr MemoryShare kRemoteReadAhead{192 * kMiB, 8};
+inline constexpr MemoryShare kRemoteIndexes{16 * kMiB, 32};
+inline constexpr MemoryShare kRemoteReadAhead{96 * kMiB, 8};
 inline constexpr MemoryShare kRemoteCache{32 * kMiB, 16};
-inline constexpr MemoryShare kGrownRemoteCache{256 * kMiB, 4};    // if readers wait
-inline constexpr MemoryShare kRemoteResponses{512 * kMiB, 2, 8};  // with the cache
+inline constexpr MemoryShare kGrownRemoteCache{128 * kMiB, 4};    // if readers wait
+inline constexpr MemoryShare kRemoteResponses{256 * kMiB, 2, 8};  // with the cache
 inline constexpr MemoryShare kUploads{kUnlimited, 16};            // Each takes 2 MiB.
 
 // HTTP. The first share is that of each server.

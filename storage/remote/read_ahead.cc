@@ -34,11 +34,11 @@ struct ReadAhead::Range {
 ReadAhead::ReadAhead(ObjectStore& store, const Clock& clock, Hooks hooks, std::int64_t limit_bytes)
     : store_(store), clock_(clock), hooks_(std::move(hooks)), limit_bytes_(limit_bytes) {}
 
-// Two thirds of the limit are for requests, and one is for the bytes that are put back.
 std::int64_t ReadAhead::reach_bytes() const {
-  return is_store_slow_ ? limit_bytes_ / 3 : 0;
+  return is_store_slow_ ? limit_bytes_ / 2 : 0;
 }
 
+// Two thirds of the limit are for requests, and one is for the bytes that are put back.
 bool ReadAhead::make_room(std::int64_t bytes) {
   const auto fits = [&] { return requested_bytes_ + bytes <= limit_bytes_ / 3 * 2; };
   const std::int64_t old_ms = clock_.monotonic_ms() - kRangeProtectedMs;
@@ -56,7 +56,7 @@ std::int64_t ReadAhead::gap_end(const std::string& key, std::int64_t from, std::
 }
 
 bool ReadAhead::request(const std::string& key, std::int64_t from, std::int64_t until, std::int64_t size) {
-  const std::int64_t range_bytes = std::max(limit_bytes_ / 3 / kRangesOfReader, kMinRangeBytes);
+  const std::int64_t range_bytes = std::max(limit_bytes_ / 2 / kRangesOfReader, kMinRangeBytes);
   const std::int64_t now_ms = clock_.monotonic_ms();
   const MutexLock lock(mutex_);
   while (from < std::min(until, size)) {
