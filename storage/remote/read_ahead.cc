@@ -124,6 +124,11 @@ void ReadAhead::put_back(const std::string& key, std::int64_t from, ByteView byt
   if (has_room || ranges_.contains({key, range->until})) ranges_.try_emplace({key, from}, range);
 }
 
+void ReadAhead::forget(const std::string& key) {
+  const MutexLock lock(mutex_);
+  std::erase_if(ranges_, [&key](const auto& entry) { return entry.first.first == key; });
+}
+
 const std::uint8_t* ReadAhead::content_of(const std::string& key, Range& range) {
   const MutexLock lock(range.mutex);
   if (!range.content) {

@@ -37,6 +37,8 @@ class ReadAhead {
   StoreResult<SharedBytes> take(const std::string& key, std::int64_t from, std::int64_t bytes);
   // Keeps the beginning of a batch for the next take(), if there is room.
   void put_back(const std::string& key, std::int64_t from, ByteView bytes);
+  // For an object that proves to be damaged, so that its bytes do not outlast a repair.
+  void forget(const std::string& key);
   // Frees what no reader has come for. Returns whether anything is left.
   bool tidy();
 

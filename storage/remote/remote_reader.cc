@@ -183,6 +183,7 @@ StoreResult<Stretch> RemoteReader::read_on(const RemoteSegment& segment, std::in
       bytes = size + static_cast<std::int64_t>(sizeof(std::int64_t));
       continue;
     }
+    if (caches_.ahead != nullptr) caches_.ahead->forget(objects_.key(segment));
     // The manifest tells if the segment is compressed or encrypted.
     if (const auto manifest = objects_.manifest(segment); !manifest) return std::unexpected(manifest.error());
     if (!window) return std::unexpected(window.error());

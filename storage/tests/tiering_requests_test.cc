@@ -127,6 +127,18 @@ TEST_F(RemoteRequests, DamagedReadAheadIsNeitherServedNorKept) {
   EXPECT_EQ(consumed, stored);
 }
 
+TEST_F(RemoteRequests, RepairedObjectIsReadWithoutAnotherError) {
+  request_the_rest();
+  Buffer& object = world.store.objects.at(world.objects.key(*world.remote->at_or_after(0)));
+  const Buffer intact = object;
+  std::ranges::fill(object, std::uint8_t{0xff});
+  run_tasks();
+  ASSERT_FALSE(consume(300));
+  object = intact;
+  ASSERT_TRUE(consume(300));
+  EXPECT_EQ(consumed, stored);
+}
+
 TEST_F(RemoteRequests, ReadAheadHasALimitAndFreesUnusedRanges) {
   EXPECT_FALSE(ahead.request("a", 0, 9 << 20, 9 << 20));
   EXPECT_FALSE(ahead.request("b", 0, 1, 9 << 20));
