@@ -31,7 +31,7 @@ bool wait_for(int socket, short events, const BlockingStream::Limits& limits) {
 }  // namespace
 
 Result<BlockingStream, std::string> BlockingStream::connect(const std::string& host, std::uint16_t port,
-                                                            const network::TransportFactory& secure,
+
                                                             const Limits& limits) {
   const auto addresses = network::resolve_for_connecting(host, port);
   if (!addresses) return unexpected(addresses.error());
@@ -50,9 +50,7 @@ Result<BlockingStream, std::string> BlockingStream::connect(const std::string& h
     else
       ::getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &error, &size);
     if (error == 0)
-      return BlockingStream(
-          std::move(socket),
-          secure ? secure(descriptor) : std::make_unique<network::PlainTransport>(descriptor), limits);
+      return BlockingStream(std::move(socket), std::make_unique<network::PlainTransport>(descriptor), limits);
     reason = std::strerror(error);
   }
   return unexpected(std::move(reason));

@@ -25,11 +25,12 @@ class BlockingStream {
     const std::atomic<bool>* is_cancelled;   // outlives the stream
   };
 
-  // Tries each address of the host. `secure` makes the transport; empty: plain.
+  // Tries each address of the host. The stream is plain.
   static Result<BlockingStream, std::string> connect(const std::string& host, std::uint16_t port,
-                                                     const network::TransportFactory& secure,
                                                      const Limits& limits);
 
+  // All further bytes pass the transport that `make` returns.
+  void secure(const network::TransportFactory& make) { transport_ = make(socket_.get()); }
   void set_limits(const Limits& limits) { limits_ = limits; }
   // Between requests: false if the server has closed the connection or sent something.
   bool is_quiet() const;

@@ -27,6 +27,7 @@ struct ClientRequest {
   std::size_t most_body_bytes = 1 << 20;      // of the response
   // Makes the transport for https:, which checks the certificate of `host`.
   std::function<std::unique_ptr<network::Transport>(int socket, const std::string& host)> secure = {};
+  std::string proxy = {};  // http://[USER:PASSWORD@]HOST:PORT, which is asked for a tunnel; empty: none
 };
 
 // Blocks. Returns only status and body. Follows redirects, but not from https: to http:, and sends the header

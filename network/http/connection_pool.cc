@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "common/bytes.h"
+#include "common/encoding/base64.h"
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
 #include "network/http/blocking_stream.h"
@@ -156,6 +157,33 @@ class ClientExchange {
   bool is_reusable_ = false;
 };
 
+// RFC 9110, 9.3.6. Only the proxy gets its password, and it sees no header of a request with TLS.
+Result<BlockingStream, std::string> open_proxy_tunnel(const std::string& address, const Url& to,
+                                                      const BlockingStream::Limits& limits) {
+  const auto proxy = address_of(address, nullptr);
+  if (!proxy || is_secure(*proxy)) return unexpected(std::string("the address of the proxy is malformed"));
+  const auto failure = [&](std::string_view why) {
+    return unexpected(concat("the proxy ", origin_of(*proxy), " opens no tunnel: ", why));
+  };
+  auto stream = BlockingStream::connect(proxy->host_address(), port_of(*proxy), limits);
+  if (!stream) return failure(stream.error());
+  const std::string target = concat(std::string_view(to.encoded_host()), ":", port_of(to));
+  std::string head = concat("CONNECT ", target, " HTTP/1.1\r\nHost: ", target, "\r\n");
+  if (proxy->has_userinfo())
+    head += concat("Proxy-Authorization: Basic ",
+                   base64_encode(as_bytes(concat(proxy->user(), ":", proxy->password())), Base64::kStandard),
+                   "\r\n");
+  head += "\r\n";
+  boost::system::error_code error;
+  boost::asio::write(*stream, boost::asio::buffer(head), error);
+  boost::beast::flat_buffer buffer(kMaxHeaderBytes);
+  wire::response_parser<wire::buffer_body> parser;
+  if (!error) wire::read_header(*stream, buffer, parser, error);
+  if (error) return failure(stream->failure().empty() ? explain(error, {}) : stream->failure());
+  if (parser.get().result_int() / 100 != 2) return failure(concat("status ", parser.get().result_int()));
+  return stream;
+}
+
 }  // namespace
 
 std::string_view Reply::header(std::string_view name) const {
@@ -178,12 +206,12 @@ Result<Reply, std::string> ConnectionPool::send(const ClientRequest& request, co
                                       transfer.most_silence, &is_cancelled_};
   auto stream = take(origin);
   if (!stream) {
-    network::TransportFactory secure;
     if (is_secure(*url) && !request.secure) return failure("TLS is not configured");
-    if (is_secure(*url)) secure = [&](int socket) { return request.secure(socket, host); };
-    auto connected = BlockingStream::connect(host, port_of(*url), secure, limits);
+    auto connected = request.proxy.empty() ? BlockingStream::connect(host, port_of(*url), limits)
+                                           : open_proxy_tunnel(request.proxy, *url, limits);
     if (!connected) return failure(connected.error());
     stream = std::make_unique<BlockingStream>(std::move(*connected));
+    if (is_secure(*url)) stream->secure([&](int socket) { return request.secure(socket, host); });
   }
   stream->set_limits(limits);
   ClientExchange exchange(*stream, request, transfer);
