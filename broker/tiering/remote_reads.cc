@@ -59,6 +59,12 @@ std::chrono::milliseconds RemoteReads::fetch_wait() const {
   return std::chrono::milliseconds(parts_.setting("remote.fetch.max.wait.ms"));
 }
 
+std::int64_t RemoteReads::remote_bytes(const storage::Log& log) {
+  const auto remote = parts_.segments.log_of(remote_name(log));
+  storage::align(*remote, log);
+  return remote->bytes_below(log.local_start_offset());
+}
+
 std::chrono::milliseconds RemoteReads::search_timeout() const {
   return std::chrono::milliseconds(
       std::min<std::int64_t>(parts_.setting("remote.list.offsets.request.timeout.ms"), INT32_MAX));

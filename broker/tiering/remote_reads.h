@@ -17,6 +17,7 @@ class RemoteReads final : public storage::RemoteTier {
   explicit RemoteReads(TieringParts& parts);
   void stop();
 
+  std::int64_t remote_bytes(const storage::Log& log) override;
   storage::StorageResult<void> read(const storage::Log& log, const storage::RemoteRead& wanted,
                                     storage::ReadResult& result) override;
   storage::StorageResult<std::optional<storage::TimestampOffset>> search(const storage::Log& log,

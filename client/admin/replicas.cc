@@ -109,6 +109,7 @@ AdminCall<ByPartition<void>> elect_leaders(Election type, const PartitionChoice&
 
 AdminCall<std::vector<LogDir>> describe_log_dirs(std::int32_t broker, const PartitionChoice& partitions) {
   protocol::DescribeLogDirsRequest request;
+  request.include_remote_sizes = partitions.has_value();
   request.topics.reset();
   if (partitions) {
     auto& topics = request.topics.emplace();

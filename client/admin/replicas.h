@@ -34,7 +34,7 @@ enum class Election : std::int8_t { kPreferred = 0, kUnclean = 1 };
 AdminCall<ByPartition<void>> elect_leaders(Election type, const PartitionChoice& partitions);
 
 using LogDir = protocol::DescribeLogDirsResponse::DescribeLogDirsResult;
-// A directory that is offline has an error code.
+// A directory that is offline has an error code. Only chosen partitions get their `remote_size`.
 AdminCall<std::vector<LogDir>> describe_log_dirs(std::int32_t broker, const PartitionChoice& partitions = {});
 // Begins to move replicas to these directories of their broker.
 AdminCall<ByPartition<void>> move_to_log_dirs(std::int32_t broker,

@@ -424,8 +424,8 @@ constexpr SchemaRow kSchemas[] = {
 
     {"ReadingGroup", "A group with its lag in one topic.", kOfGroupSummary},
     {"TopicSummary",
-     "A topic. Offsets include markers and compacted records; the size is that of the leaders. Null: not "
-     "known.",
+     "A topic. Offsets include markers and compacted records; the size is that of the leaders, with the "
+     "records that only the object store has. Null: not known.",
      kOfTopicSummary},
     {"TopicSummaryList", "Topics. total_count is for all pages.", "total_count:integer! data:TopicSummary[]!",
      false, kOfList},

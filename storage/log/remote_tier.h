@@ -25,6 +25,8 @@ struct RemoteRead {
 class RemoteTier {
  public:
   virtual ~RemoteTier() = default;
+  // Of the records below the local start. Never blocks.
+  virtual std::int64_t remote_bytes(const Log& log) = 0;
   // Never blocks. Sets the records, the aborted transactions and the next offset, or `is_pending`.
   virtual StorageResult<void> read(const Log& log, const RemoteRead& wanted, ReadResult& result) = 0;
   // offset_for_timestamp() for the remote part.

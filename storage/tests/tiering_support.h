@@ -91,6 +91,9 @@ class TieredReplica final : public RemoteTier {
     log = harness->open(options).value();
     log->set_high_watermark(log->log_end_offset());
   }
+  std::int64_t remote_bytes(const Log& of) override {
+    return world.remote->bytes_below(of.local_start_offset());
+  }
   void reconfigure() { log->set_config(std::make_shared<LogConfig>(config)); }
   // Batches of three records, each with the timestamp 1000 + its offset.
   void write(int batches, std::int32_t epoch = 0) {

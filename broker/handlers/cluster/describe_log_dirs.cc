@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "protocol/error_code.h"
+#include "storage/log/remote_tier.h"
 
 namespace barnabas::broker {
 namespace {
@@ -56,6 +57,14 @@ void describe(DescribedDirectory& result, const storage::DirectoryDescription& d
   }
 }
 
+void add_remote_sizes(DescribedDirectory& directory, const storage::LogManager& logs) {
+  for (auto& topic : directory.topics)
+    for (auto& partition : topic.partitions)
+      if (const auto log = logs.find({topic.name, partition.partition_index});
+          log && log->remote_tier() != nullptr && log->tiering().has_remote_part())
+        partition.remote_size = log->remote_tier()->remote_bytes(*log);
+}
+
 }  // namespace
 
 void handle_describe_log_dirs(const dispatch::RequestContext&, const storage::LogManager& logs,
@@ -65,6 +74,8 @@ void handle_describe_log_dirs(const dispatch::RequestContext&, const storage::Lo
   protocol::DescribeLogDirsResponse response;
   for (const auto& directory : logs.log_dirs().describe())
     describe(response.results.emplace_back(), directory, asked);
+  if (request.include_remote_sizes)
+    for (auto& directory : response.results) add_remote_sizes(directory, logs);
   reply.send(response);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "client/consumer/requests.h"
 #include "common/clock.h"
 #include "services/admin/cluster/records.h"
 #include "services/admin/cluster/topics.h"
@@ -70,10 +71,40 @@ class NextRecords {
         logs_(logs),
         end_(std::chrono::steady_clock::now() + timeout) {}
 
+  void add_ages(std::span<Backlog* const> backlogs) {
+    constexpr std::size_t kAtOnce = 64;
+    for (std::size_t i = 0; i < backlogs.size(); ++i) {
+      if (i % kAtOnce == 0) begin_loads(backlogs.subspan(i, std::min(kAtOnce, backlogs.size() - i)));
+      add_age(*backlogs[i]);
+    }
+  }
+
+ private:
+  std::int64_t next_of(const Backlog& backlog) {
+    return std::max(backlog.lacks_offset() ? 0 : *backlog.offset, logs_.starts[backlog.partition]);
+  }
+
+  // Lets the leaders load records from their object store side by side. In series, a few would take all the
+  // time.
+  void begin_loads(std::span<Backlog* const> backlogs) {
+    if (std::chrono::steady_clock::now() >= end_) return;
+    Offsets wanted;
+    for (const Backlog* one : backlogs)
+      if (!known_.contains({one->partition, next_of(*one)})) wanted.emplace(one->partition, next_of(*one));
+    std::map<std::int32_t, client::AskedPartitions> by_leader;
+    for (const auto& [name, offset] : wanted)
+      if (const auto leader = logs_.leaders.find(name); leader != logs_.leaders.end())
+        by_leader[leader->second].push_back({name, {leader->second}, {offset}});
+    for (const auto& [leader, asked] : by_leader)
+      if (asked.size() > 1)
+        client::fetch_records(requester_.admin(), asked, {.committed_only = true, .partition_bytes = 1},
+                              [](const auto&) {});
+  }
+
   void add_age(Backlog& backlog) {
     const TopicPartition& name = backlog.partition;
     if (!logs_.leaders.contains(name)) return;
-    const std::int64_t next = std::max(backlog.lacks_offset() ? 0 : *backlog.offset, logs_.starts[name]);
+    const std::int64_t next = next_of(backlog);
     const std::int64_t stable_end = logs_.stable_ends[name];
     auto known = known_.find({name, next});
     if (known == known_.end()) {
@@ -91,7 +122,6 @@ class NextRecords {
     if (stable_end >= backlog.end) backlog.lag = 0;  // only markers and aborted records are left
   }
 
- private:
   Requester requester_;
   ReadLogs& logs_;
   const Time end_;
@@ -116,17 +146,18 @@ Outcome<std::vector<GroupBacklog>> backlogs_of(Requester& requester, GroupStates
                                                std::chrono::milliseconds timeout) {
   auto logs = logs_of(requester, groups);
   if (!logs) return unexpected(logs.error());
-  NextRecords next_records(requester, *logs, timeout);
   std::vector<GroupBacklog> all;
   for (GroupState& group : groups) {
     std::vector<Backlog> partitions = partitions_of(group, *logs);
-    for (Backlog& backlog : partitions) {
-      if (backlog.lag == 0) backlog.age_ms = 0;
-      if (backlog.lag > 0 && (ages == Ages::kIncluded || backlog.lacks_offset()))
-        next_records.add_age(backlog);
-    }
     all.push_back({std::move(group.info), std::move(partitions)});
   }
+  std::vector<Backlog*> unread;
+  for (GroupBacklog& group : all)
+    for (Backlog& backlog : group.partitions) {
+      if (backlog.lag == 0) backlog.age_ms = 0;
+      if (backlog.lag > 0 && (ages == Ages::kIncluded || backlog.lacks_offset())) unread.push_back(&backlog);
+    }
+  NextRecords(requester, *logs, timeout).add_ages(unread);
   return all;
 }
 

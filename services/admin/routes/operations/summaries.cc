@@ -70,7 +70,8 @@ PartitionDetails partition_details(Job& job, const std::vector<Topic>& topics) {
     for (const client::LogDir& directory : *found)
       for (const auto& topic : directory.topics)
         for (const auto& one : topic.partitions)
-          if (!one.is_future_key) details.bytes[{topic.name, one.partition_index}] = one.partition_size;
+          if (!one.is_future_key)
+            details.bytes[{topic.name, one.partition_index}] = one.partition_size + one.remote_size;
   }
   for (auto& [offsets, search] : searches)
     if (auto found = search.get()) offsets->merge(*found);
