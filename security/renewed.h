@@ -45,6 +45,12 @@ class Renewed : public std::enable_shared_from_this<Renewed<Secret>> {
     done(std::move(secret));
   }
 
+  // For a secret that a server refuses before its end. The next get() waits for a new one.
+  void expire() {
+    const MutexLock lock(mutex_);
+    issued_ = Issued<Secret>();
+  }
+
  private:
   void renew() {
     const auto issued = ask_();

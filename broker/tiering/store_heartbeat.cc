@@ -13,6 +13,11 @@ const Logger store_heartbeat_logger("kafka.log.remote.RemoteLogManager");
 
 storage::StoreResult<void> StoreHeartbeat::read_ownership(const storage::Heartbeat& now) {
   const auto owns = storage::ownership_of(parts_.store, now.topics, now.cluster);
+  // No segment leaves the disk until the owner of its topic is known.
+  for (const auto& partition : parts_.partitions.all())
+    if (parts_.is_running && now.topics.contains(partition->topic_id()) &&
+        !parts_.owns(partition->topic_id()).has_value())
+      parts_.health.note(partition->name(), StoreWork::kRead, without_value(owns));
   const MutexLock lock(parts_.mutex);
   if (owns && std::exchange(parts_.ownership, *owns) != *owns) changed_();
   return without_value(owns);

@@ -16,8 +16,10 @@ struct S3Bucket {
   std::string host = {};  // as in the header Host
   std::string path = {};  // "/BUCKET", or empty if the host names the bucket
   std::string region = {};
-  security::aws::Keys keys = {};   // empty: from the usual sources of AWS
-  std::string storage_class = {};  // empty: the server's default
+  security::aws::Keys keys = {};               // empty: from the usual sources of AWS
+  security::aws::Headers headers = {};         // of all requests
+  security::aws::Headers upload_headers = {};  // S3 refuses most of these in other requests
+  std::string proxy = {};                      // see http::ClientRequest
   std::chrono::milliseconds most_silence{10'000};
 };
 

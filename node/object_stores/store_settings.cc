@@ -4,6 +4,7 @@
 #include <cctype>
 #include <utility>
 
+#include "common/strings/joined.h"
 #include "common/strings/letter_case.h"
 #include "common/strings/name_hint.h"
 #include "common/strings/text.h"
@@ -52,6 +53,17 @@ constexpr PluginFeature kMissingPluginFeatures[] = {
      "software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider",
      "without it, Barnabas takes the keys from the usual sources of AWS"}};
 
+// The headers that the policy or the owner of a bucket can demand.
+constexpr std::string_view kS3RequestHeaders[] = {"x-amz-expected-bucket-owner", "x-amz-request-payer"};
+constexpr std::string_view kS3UploadHeaders[] = {"x-amz-acl",
+                                                 "x-amz-grant-full-control",
+                                                 "x-amz-server-side-encryption",
+                                                 "x-amz-server-side-encryption-aws-kms-key-id",
+                                                 "x-amz-server-side-encryption-bucket-key-enabled",
+                                                 "x-amz-server-side-encryption-context",
+                                                 "x-amz-storage-class",
+                                                 "x-amz-tagging"};
+
 // Remembers the first error. Errors show no values, because an address may contain a password.
 class StoreSettingsReader {
  public:
@@ -80,6 +92,10 @@ class StoreSettingsReader {
     else
       refuse(url, concat("must name the store of tiered storage: s3://BUCKET/PREFIX or file:///FOLDER",
                          unread_.empty() ? "" : concat(". ", unread_.begin()->first, " does not name one")));
+    if (read_.folder.empty()) {
+      read_headers(own("headers"));
+      read_proxy(own("proxy"));
+    }
     if (!unread_.empty()) refuse_unread(unread_.begin()->first, url ? url : backend);
     if (!error_.empty()) return unexpected(std::move(error_));
     return std::move(read_);
@@ -144,7 +160,14 @@ class StoreSettingsReader {
     read_keys(own("access.key.id"), own("secret.access.key"));
     read_region(own("region"));
     const Setting endpoint = or_environment(own("endpoint"));
-    read_address({url.key, place.substr(0, place.find('/'))}, endpoint, static_cast<bool>(endpoint));
+    const Setting style = own("addressing");
+    if (style && style.value != "path" && style.value != "virtual") refuse(style, "must be path or virtual");
+    read_address({url.key, place.substr(0, place.find('/'))}, endpoint,
+                 style ? style.value == "path" : static_cast<bool>(endpoint));
+    if (style.value == "virtual" && !read_.bucket.path.empty())
+      refuse(style,
+             "can be virtual only if the endpoint has a name, and the bucket has only small letters, digits "
+             "and -");
   }
 
   void read_backend(const Setting& backend) {
@@ -162,14 +185,51 @@ class StoreSettingsReader {
                   style = plugin("storage.s3.path.style.access.enabled");
     if (token && read_.bucket.keys.id.empty()) refuse(token, "needs rsm.config.storage.aws.access.key.id");
     read_.bucket.keys.session_token = token.value;
-    if (kind && (!is_word(kind.value, "_") || kind.value == "GLACIER" || kind.value == "DEEP_ARCHIVE"))
-      refuse(kind, "must be a storage class whose objects can be read at once");
-    read_.bucket.storage_class = kind.value;
+    if (kind) read_storage_class(kind);
     const auto is_path_style = http::parse_flag(style.value);
     if (style && !is_path_style) refuse(style, "must be true or false");
     read_region(plugin("storage.s3.region"));
     read_address(plugin("storage.s3.bucket.name"), or_environment(plugin("storage.s3.endpoint.url")),
                  is_path_style.value_or(false));
+  }
+
+  void read_storage_class(const Setting& kind) {
+    if (!is_word(kind.value, "_") || kind.value == "GLACIER" || kind.value == "DEEP_ARCHIVE")
+      refuse(kind, "must be a storage class whose objects can be read at once");
+    read_.bucket.upload_headers["x-amz-storage-class"] = kind.value;
+  }
+
+  void read_headers(const Setting& headers) {
+    if (headers.value.size() > 4096) return refuse(headers, "has more than 4096 bytes");
+    for (const std::string& one : split(headers.value, ',')) {
+      const std::size_t end = one.find('=');
+      const std::string name = lower_case(trim(one.substr(0, end)));
+      const std::string value(trim(end == std::string::npos ? "" : one.substr(end + 1)));
+      const bool is_for_all = std::ranges::count(kS3RequestHeaders, name) > 0;
+      if (!is_word(value, "-_.:/=+&%@\"") || (!is_for_all && std::ranges::count(kS3UploadHeaders, name) == 0))
+        return refuse(headers,
+                      concat("must be like NAME=VALUE,NAME=VALUE, without blanks in a value. The names are ",
+                             joined(kS3UploadHeaders, ", "), ", ", joined(kS3RequestHeaders, ", ")));
+      if (!(is_for_all ? read_.bucket.headers : read_.bucket.upload_headers).emplace(name, value).second)
+        refuse(headers, concat("sets ", name, " a second time"));
+      if (name == "x-amz-storage-class") read_storage_class({headers.key, value});
+    }
+  }
+
+  // HTTPS_PROXY does not count: Docker sets it in all containers, also where the proxy cannot reach the
+  // store.
+  void read_proxy(Setting proxy) {
+    if (!proxy) return;
+    std::string& url = proxy.value;
+    if (url.ends_with('/')) url.pop_back();
+    const std::string place = url.starts_with("http://") ? url.substr(7) : "";
+    const std::string server = place.substr(place.find('@') + 1);
+    const std::size_t colon = server.rfind(':');
+    if (colon == std::string::npos || !is_word(server.substr(0, colon), "-._[:]") ||
+        place.find_first_of("/?#") != std::string::npos || !http::percent_decode(place) ||
+        parse_number<std::uint16_t>(server.substr(colon + 1)).value_or(0) == 0)
+      refuse(proxy, "must be like http://HOST:PORT or http://USER:PASSWORD@HOST:PORT");
+    read_.bucket.proxy = url;
   }
 
   void read_folder(Setting folder) {

@@ -4,11 +4,15 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "common/function_ref.h"
 #include "common/result.h"
 
 namespace barnabas::storage {
+
+// Its objects are replaced every few seconds, so a store should not keep their former versions.
+inline constexpr std::string_view kHeartbeatFolder = "barnabas-brokers/";
 
 struct StoreError {
   enum class Kind : std::uint8_t {
@@ -40,6 +44,8 @@ class ObjectStore {
   virtual ~ObjectStore() = default;
   // Creates or replaces an object durably. Readers see all of it or nothing.
   virtual StoreResult<void> put(const std::string& key, std::int64_t size, ObjectSource source) = 0;
+  // True if the store has shown that put() fails when other bytes arrive. May write to the store.
+  virtual bool verifies_uploads() { return false; }
   // Reads from `position` on. Returns fewer bytes than `into` holds only at the end of the object.
   virtual StoreResult<std::size_t> get(const std::string& key, std::int64_t position,
                                        std::span<std::uint8_t> into) = 0;

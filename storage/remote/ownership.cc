@@ -13,7 +13,7 @@ namespace {
 
 const Logger ownership_logger("kafka.log.remote.RemoteLogManager");
 
-constexpr std::string_view kHeartbeats = "barnabas-brokers/", kOwners = "barnabas-owners/";
+constexpr std::string_view kHeartbeats = kHeartbeatFolder, kOwners = "barnabas-owners/";
 
 std::string owner_key(const Uuid& topic_id) {
   return concat(kOwners, topic_id, ".json");
@@ -36,10 +36,10 @@ StoreResult<std::map<Uuid, bool>> ownership_of(ObjectStore& store, const std::se
                                                const Uuid& cluster) {
   std::set<std::string> keys;
   const auto listed = store.list(std::string(kOwners), [&keys](const std::string& key) { keys.insert(key); });
-  if (!listed) return std::unexpected(listed.error());
   std::map<Uuid, bool> owns;
   for (const Uuid& id : topics) {
-    const auto owner = keys.contains(owner_key(id)) ? owner_of(store, id) : std::nullopt;
+    // The list only saves requests.
+    const auto owner = !listed || keys.contains(owner_key(id)) ? owner_of(store, id) : std::nullopt;
     if (!owner && owner.error().kind == StoreError::Kind::kUnavailable) return std::unexpected(owner.error());
     owns[id] = owner && owner->value_or(cluster) == cluster;
   }

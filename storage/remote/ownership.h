@@ -45,6 +45,7 @@ class FencedStore final : public ObjectStore {
   StoreResult<void> list(const std::string& folder, FunctionRef<void(const std::string&)> visit) override {
     return store_.list(folder, visit);
   }
+  bool verifies_uploads() override { return store_.verifies_uploads(); }
   void cancel() override { store_.cancel(); }
 
  private:

@@ -17,10 +17,12 @@ StoreResult<void> get_exactly(ObjectStore& store, const std::string& key, std::i
 
 StoreResult<void> put_verified(ObjectStore& store, const std::string& key, std::int64_t size,
                                ObjectSource source) {
-  constexpr std::int64_t kVerifiedAtOnce = 2 << 20;
+  constexpr std::int64_t kVerifiedAtOnce = 2 << 20, kEndBytes = 4096;
   if (auto done = store.put(key, size, source); !done) return done;
+  // The end shows that the object exists, is complete, and may be read with these keys.
+  const std::int64_t first = size > kVerifiedAtOnce && store.verifies_uploads() ? size - kEndBytes : 0;
   Buffer buffer;
-  for (std::int64_t position = 0; position < size; position += kVerifiedAtOnce) {
+  for (std::int64_t position = first; position < size; position += kVerifiedAtOnce) {
     buffer.resize(static_cast<std::size_t>(std::min(kVerifiedAtOnce, size - position)));
     if (auto done = get_exactly(store, key, position, buffer); !done) return done;
     const std::uint32_t stored = crc32c(buffer);

@@ -12,7 +12,8 @@ namespace barnabas::storage {
 StoreResult<void> get_exactly(ObjectStore& store, const std::string& key, std::int64_t position,
                               std::span<std::uint8_t> into);
 
-// Both read the object back, and compare checksums.
+// Both read the object back, and compare checksums. Of an object above 2 MiB they read only the end, if the
+// store verifies uploads.
 StoreResult<void> put_verified(ObjectStore& store, const std::string& key, std::int64_t size,
                                ObjectSource source);
 StoreResult<void> put_verified(ObjectStore& store, const std::string& key, ByteView content);

@@ -6,6 +6,7 @@
 #include "common/encoding/hex.h"
 #include "common/hashing/digest.h"
 #include "network/http/tests/scripted_server.h"
+#include "node/object_stores/s3_requests.h"
 #include "node/object_stores/tests/store_calls.h"
 
 namespace barnabas::node {
@@ -21,14 +22,17 @@ struct S3StoreTest : ::testing::Test, StoreCalls {
   void serve(std::vector<std::string> replies, int silence_ms = 10'000) {
     store.reset();
     server.emplace(std::move(replies));
-    const auto variable = [](std::string_view name) -> std::string {
-      if (name == "AWS_ACCESS_KEY_ID") return "id";
+    const auto variable = [id = key_id](std::string_view name) -> std::string {
+      if (name == "AWS_ACCESS_KEY_ID") return concat("id", id->load());
       return name == "AWS_SECRET_ACCESS_KEY" || name == "AWS_SESSION_TOKEN" ? "hidden" : "";
     };
     store = *s3_store({.uses_tls = false,
-                       .host = server->url.substr(7),
+                       .host = is_proxy ? "127.0.0.1:1" : server->url.substr(7),
                        .path = "/b",
                        .region = "here",
+                       .headers = {{"x-amz-request-payer", "requester"}},
+                       .upload_headers = {{"x-amz-acl", "private"}},
+                       .proxy = is_proxy ? concat("http://u:p%40@", server->url.substr(7)) : "",
                        .most_silence = std::chrono::milliseconds(silence_ms)},
                       "p/", {variable, {}, std::make_shared<SystemClock>()});
   }
@@ -50,6 +54,8 @@ struct S3StoreTest : ::testing::Test, StoreCalls {
   }
 
   std::optional<http::ScriptedServer> server;
+  bool is_proxy = false;
+  std::shared_ptr<std::atomic<int>> key_id = std::make_shared<std::atomic<int>>(1);
 };
 
 TEST_F(S3StoreTest, APutHasItsHashAndIsRepeatedAfterPassingErrors) {
@@ -69,7 +75,7 @@ TEST_F(S3StoreTest, APutReportsItsSourceChangedBytesAndAnEarlyRefusal) {
   EXPECT_THAT(put("x", "1"), StartsWith("corrupt"));
   serve({refusal(403, "AccessDenied")});
   EXPECT_THAT(put("x", std::string(16 << 20, 'x')),
-              MatchesRegex("unavailable: cannot write x.*403, AccessDenied"));
+              MatchesRegex("unavailable: cannot write x.*403, AccessDenied.*"));
 }
 
 TEST_F(S3StoreTest, ReadsRangesUpToTheEnd) {
@@ -104,12 +110,83 @@ TEST_F(S3StoreTest, OnlyAMissingKeyIsMissing) {
   EXPECT_THAT(remove("x"), StartsWith("unavailable"));
 }
 
-TEST_F(S3StoreTest, NamesTheRightRegionAndFollowsNoRedirect) {
+TEST_F(S3StoreTest, NamesTheRightRegionAndAnUnusableRedirect) {
   serve({reply(301, "", "X-Amz-Bucket-Region: there"), reply(400, "<Region>there</Region>"),
          reply(307, "", "Location: /y")});
   EXPECT_THAT(get("x"), HasSubstr("in the region there, but the configured one is here"));
   EXPECT_THAT(list(), HasSubstr("in the region there"));
-  EXPECT_THAT(get("x"), HasSubstr("redirects are not followed"));
+  EXPECT_THAT(get("x"), HasSubstr("redirect is not followed"));
+}
+
+TEST_F(S3StoreTest, TakesTheRightRangeWithStatus200) {
+  serve(std::vector(3, reply(200, "cde", "Content-Range: bytes 2-4/9")));
+  EXPECT_EQ(get("x", 2, 3), "cde");
+  EXPECT_THAT(get("x", 3, 3), HasSubstr("the range"));
+  EXPECT_THAT(get("x", 0, 3), HasSubstr("the range"));
+}
+
+TEST_F(S3StoreTest, FollowsATemporaryRedirectForOneRequest) {
+  http::ScriptedServer other({reply(200)});
+  serve({reply(307, "", concat("Location: ", other.url, "/b/p/x")), reply(200, "first")});
+  ASSERT_EQ(put("x", "body"), "ok");
+  EXPECT_THAT(other.requests().at(0), AllOf(HasSubstr(other.url.substr(7)), HasSubstr("\r\n\r\nbody")));
+  EXPECT_EQ(get("x"), "first");
+}
+
+TEST_F(S3StoreTest, TrustsNoRedirectToAForeignHostOrWithoutTls) {
+  const S3Bucket bucket{.host = "b.s3.r.amazonaws.com", .region = "r"};
+  EXPECT_EQ(trusted_redirect(bucket, "https://b.s3-r.amazonaws.com/x"), "b.s3-r.amazonaws.com");
+  for (const char* wrong :
+       {"http://b.s3.r.amazonaws.com/x", "https://c.s3.r.amazonaws.com/x", "https://b.s3.s3.amazonaws.com",
+        "https://b.elb.amazonaws.com", "https://b.s3.r.amazonaws.com.example",
+        "https://b.s3.r.amazonaws.com:1@example", "https://example#b.s3.r.amazonaws.com", ""})
+    EXPECT_FALSE(trusted_redirect(bucket, wrong)) << wrong;
+  EXPECT_FALSE(trusted_redirect({.host = "own.example"}, "https://other.example/"));
+}
+
+TEST_F(S3StoreTest, RenewsKeysThatTheServerCallsExpired) {
+  serve({reply(200, "a"), refusal(400, "ExpiredToken"), reply(200, "b")});
+  ASSERT_EQ(get("x"), "a");
+  *key_id = 2;
+  ASSERT_EQ(get("x"), "b");
+  EXPECT_THAT(server->requests().at(2), HasSubstr("Credential=id2/"));
+}
+
+TEST_F(S3StoreTest, OnlyTheProxyGetsItsPassword) {
+  is_proxy = true;
+  serve({"HTTP/1.1 200 OK\r\n\r\n^", reply(200, "a"), reply(407), reply(407), reply(407)});
+  ASSERT_EQ(get("x"), "a");
+  ASSERT_THAT(get("x"), AllOf(HasSubstr("opens no tunnel: status 407"), Not(HasSubstr("u:p"))));
+  EXPECT_THAT(server->requests().at(0), AllOf(StartsWith("CONNECT 127.0.0.1:1 "), HasSubstr("Basic dTpwQA=="),
+                                              Not(HasSubstr("hidden"))));
+  EXPECT_THAT(server->requests().at(1), AllOf(StartsWith("GET /b/p/x "), Not(HasSubstr("Basic"))));
+}
+
+TEST_F(S3StoreTest, SendsTheHeadersThatTheBucketDemands) {
+  serve({reply(400, "Content-MD5 is required"), reply(200), reply(200, "a")});
+  ASSERT_EQ(put("x", "123456789"), "ok");
+  ASSERT_EQ(get("x"), "a");
+  EXPECT_THAT(server->requests().at(0), AllOf(HasSubstr(";x-amz-acl;"), Not(HasSubstr("crc32c"))));
+  EXPECT_THAT(server->requests().at(1), HasSubstr("x-amz-checksum-crc32c: 4waSgw=="));
+  EXPECT_THAT(server->requests().at(2), AllOf(HasSubstr("payer: requester"), Not(HasSubstr("x-amz-acl"))));
+}
+
+TEST_F(S3StoreTest, OnlyARefusedWrongHashShowsThatUploadsAreVerified) {
+  serve({refusal(503, "SlowDown"), refusal(400, "XAmzContentSHA256Mismatch")});
+  for (const bool is_known : {false, true, true}) EXPECT_EQ(store->verifies_uploads(), is_known);
+  serve({refusal(400, "InvalidRequest")});
+  EXPECT_FALSE(store->verifies_uploads());
+  serve({reply(200), reply(204)});
+  ASSERT_FALSE(store->verifies_uploads());
+  EXPECT_THAT(server->requests().at(1), StartsWith("DELETE /b/p/barnabas-checksum-probe "));
+}
+
+TEST_F(S3StoreTest, DeletesTheFormerHeartbeatOnlyIfTheServerKeepsVersions) {
+  const auto version = [](int id) { return reply(200, "", concat("x-amz-version-id: ", id)); };
+  serve({version(1), version(2), reply(200, "a"), reply(204), version(3), reply(200, "c"), version(4)});
+  for (const char* bytes : {"a", "b", "c", "d"}) ASSERT_EQ(put("barnabas-brokers/x", bytes), "ok");
+  EXPECT_THAT(server->requests().at(3), StartsWith("DELETE /b/p/barnabas-brokers/x?versionId=1 "));
+  EXPECT_THAT(server->requests().at(6), StartsWith("PUT "));
 }
 
 TEST_F(S3StoreTest, ListsAllPagesOrFails) {

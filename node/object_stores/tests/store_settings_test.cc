@@ -37,6 +37,10 @@ TEST_F(StoreSettingsTest, OneUrlNamesTheStore) {
   EXPECT_EQ(read("barnabas.remote.url=s3://a.b barnabas.remote.region=cn-x"),
             "s3.cn-x.amazonaws.com.cn/a.b/");
   EXPECT_EQ(read(own + "/ barnabas.remote.endpoint=https://host:443/"), "host/b/p/");
+  EXPECT_EQ(read(own + " barnabas.remote.endpoint=https://host barnabas.remote.addressing=virtual"),
+            "b.host/p/");
+  EXPECT_EQ(read(own + " barnabas.remote.addressing=path barnabas.remote.proxy=http://u:p@host:1/"),
+            "s3.us-east-1.amazonaws.com/b/p/");
   variables["AWS_REGION"] = "r";
   EXPECT_EQ(read(own), "b.s3.r.amazonaws.com/p/");
   variables["AWS_ENDPOINT_URL"] = "http://[::1]:9000";
@@ -60,11 +64,31 @@ TEST_F(StoreSettingsTest, AnErrorNamesTheKeyAndNoSecret) {
         AllOf(HasSubstr(concat("error: ", wrong.substr(0, wrong.find('=')), " ")), Not(HasSubstr("hidden"))))
         << wrong;
   };
-  for (const char* wrong :
-       {"url=", "url=s3://", "url=gs://b", "url=s3://a:hidden@b", "url=s3://b?key=hidden", "url=s3://b/../c",
-        "url=file://store", "url=file:///absent", "url=file:///store/file", "endpoint=host",
-        "endpoint=http://a:hidden@host", "endpoint=http://host:99999", "endpoint=http://host/b", "region=a/b",
-        "access.key.id=a", "secret.access.key=hidden", "secret.key=hidden"})
+  for (const char* wrong : {"url=",
+                            "url=s3://",
+                            "url=gs://b",
+                            "url=s3://a:hidden@b",
+                            "url=s3://b?key=hidden",
+                            "url=s3://b/../c",
+                            "url=file://store",
+                            "url=file:///absent",
+                            "url=file:///store/file",
+                            "endpoint=host",
+                            "endpoint=http://a:hidden@host",
+                            "endpoint=http://host:99999",
+                            "endpoint=http://host/b",
+                            "region=a/b",
+                            "access.key.id=a",
+                            "secret.access.key=hidden",
+                            "secret.key=hidden",
+                            "addressing=host",
+                            "proxy=https://host:1",
+                            "proxy=http://a:hidden@host",
+                            "headers=host=hidden",
+                            "headers=x-amz-acl",
+                            "headers=x-amz-acl=a\nb",
+                            "headers=x-amz-acl=a,X-Amz-Acl=b",
+                            "headers=x-amz-storage-class=GLACIER"})
     expect_refusal(own, concat("barnabas.remote.", wrong));
   for (const char* wrong :
        {"compression.enabled=true", "encryption.enabled=true", "encryption.enable=true",
