@@ -1,5 +1,6 @@
 """One S3 server for each process; a relay and a bucket for each test."""
 import itertools
+import os
 
 import pytest
 
@@ -7,12 +8,14 @@ from harness.layouts import running
 from tiered.log import Log, settings_for
 from tiered.minio import Minio
 from tiered.relay import Relay
+from tiered.seaweed import Seaweed
 from tiered.stores import Bucket
 
 
 @pytest.fixture(scope="session")
 def minio(tmp_path_factory):
-    with Minio(tmp_path_factory.mktemp("minio")) as server:
+    kind = {"minio": Minio, "seaweedfs": Seaweed}[os.environ.get("S3_SERVER", "minio")]
+    with kind(tmp_path_factory.mktemp("minio")) as server:
         yield server
 
 

@@ -75,9 +75,12 @@ def test_the_switch_stays_on_while_a_topic_is_tiered(start):
 @pytest.mark.parametrize(("key", "value", "cause"), [
     ("secret.access.key", "another-secret", "SignatureDoesNotMatch"), ("url", "s3://absent", "NoSuchBucket"),
     ("region", "elsewhere", f"the bucket is in the region {REGION}")])
-def test_the_log_names_the_cause_of_a_refusal(start, key, value, cause):
+def test_the_log_names_the_cause_of_a_refusal(start, minio, key, value, cause):
     log = start("one", {f"barnabas.remote.{key}": value}).create().write(12)
-    wait("the log has the cause", lambda: cause in log.leader().log())
+    if (minio.name, key) == ("seaweedfs", "region"):  # it accepts any region
+        log.offloaded()
+    else:
+        wait("the log has the cause", lambda: cause in log.leader().log())
     log.check()
 
 
