@@ -55,9 +55,11 @@ TaskOutcome delete_with_topic(TieringParts& parts, const storage::RemotePartitio
           parts.is_running ? note_change(parts, name, StoreWork::kDelete, deleted) : 0};
 }
 
-LeaderTasks::LeaderTasks(TieringParts& parts, ReplicationQuota& quota, std::shared_ptr<Partition> partition)
+LeaderTasks::LeaderTasks(TieringParts& parts, ReplicationQuota& quota, WorkQueue& copiers,
+                         std::shared_ptr<Partition> partition)
     : parts_(parts),
       quota_(quota),
+      copiers_(copiers),
       partition_(std::move(partition)),
       uploader_({parts.store, parts.shared.environment.random, parts.shared.identity.node_id,
                  publisher_of(parts, name_), [this] { return is_current(); }},
@@ -113,10 +115,13 @@ storage::StoreResult<bool> LeaderTasks::copy_one() {
   const auto lost = confirm_copies(parts_, log);
   // During an outage, this small object fails before a whole segment is read.
   if (auto done = store_state(); !done) return unexpected(done.error());
-  quota_.set_rate(parts_.setting("remote.log.manager.copy.max.bytes.per.second"));
+  const std::int64_t rate = parts_.setting("remote.log.manager.copy.max.bytes.per.second");
+  quota_.set_rate(rate);
   if (quota_.is_exceeded()) return false;
   auto bytes = lost ? uploader_.replace(log, *lost) : std::nullopt;
-  if (bytes && !*bytes) bytes = uploader_.copy_next(log);
+  storage::OfferTask offer;  // several segments at once would overshoot a quota
+  if (rate == INT64_MAX) offer = [this](Task task) { copiers_.run(std::move(task)); };
+  if (bytes && !*bytes) bytes = uploader_.copy_next(log, offer);
   if (!bytes) return unexpected(bytes.error());
   quota_.record(bytes->value_or(0));
   parts_.health.copied_bytes.add(bytes->value_or(0));

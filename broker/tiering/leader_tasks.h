@@ -6,6 +6,7 @@
 
 #include "broker/replication_quota.h"
 #include "broker/tiering/tiering_parts.h"
+#include "common/resources/work_queue.h"
 #include "storage/remote/uploader.h"
 
 namespace barnabas::broker {
@@ -18,11 +19,12 @@ struct TaskOutcome {
 // For one leader epoch. One thread at a time, which may block.
 class LeaderTasks {
  public:
-  LeaderTasks(TieringParts& parts, ReplicationQuota& quota, std::shared_ptr<Partition> partition);
+  LeaderTasks(TieringParts& parts, ReplicationQuota& quota, WorkQueue& copiers,
+              std::shared_ptr<Partition> partition);
 
   // False after a change of the leader, or of the metadata topic. Any thread.
   bool is_current() const;
-  // Deletes some segments and copies one.
+  // Deletes some segments and copies one, or a few with the help of idle copiers.
   TaskOutcome step();
 
  private:
@@ -32,6 +34,7 @@ class LeaderTasks {
 
   TieringParts& parts_;
   ReplicationQuota& quota_;
+  WorkQueue& copiers_;
   const std::shared_ptr<Partition> partition_;
   const std::int32_t epoch_ = partition_->leader_epoch();
   const storage::RemotePartition name_ = remote_name(partition_->log());

@@ -128,7 +128,7 @@ void TieredStorage::tend(const std::shared_ptr<Partition>& partition) {
     });
   }
   auto& tasks = leaders_[name];
-  if (!tasks) tasks = std::make_shared<LeaderTasks>(parts_, copy_quota_, partition);
+  if (!tasks) tasks = std::make_shared<LeaderTasks>(parts_, copy_quota_, copiers_, partition);
   if (log.config()->is_tiered) {
     apply_retention(*partition);
     const auto remote = parts_.segments.log_of(name);

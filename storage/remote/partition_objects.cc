@@ -34,7 +34,8 @@ std::string PartitionObjects::key(const RemoteSegment& segment, std::string_view
 }
 
 StoreResult<void> PartitionObjects::upload(const RemoteSegment& segment, const ExportedSegment& files,
-                                           std::int64_t now_ms) const {
+                                           std::int64_t now_ms,
+                                           const std::function<bool()>& may_finish) const {
   const auto from_file = [&files](std::int64_t position, std::span<std::uint8_t> into) -> StoreResult<void> {
     const auto got = files.records->read_at(position, into);
     if (got && *got == into.size()) return {};
@@ -56,6 +57,7 @@ StoreResult<void> PartitionObjects::upload(const RemoteSegment& segment, const E
     store_be(&indexes[indexes.size() - Manifest::kCrcBytes], crc_of_part(segment, parts[i]));
   }
   if (auto done = put_verified(store_, key(segment, kIndexesSuffix), indexes); !done) return done;
+  if (may_finish && !may_finish()) return unavailable("The copy of an earlier segment has failed");
   return put_verified(store_, key(segment, kManifestSuffix), as_bytes(described.to_text()));
 }
 

@@ -1,6 +1,7 @@
 // The objects of one partition: their names, and how they are written, verified, read and removed.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -27,10 +28,10 @@ class PartitionObjects {
   std::string in_folder(std::string_view name) const;
   std::string key(const RemoteSegment& segment, std::string_view suffix = ".log") const;
 
-  // Reads each object back and compares its checksum. The manifest comes last and goes first, so a segment
-  // that has one is complete.
-  StoreResult<void> upload(const RemoteSegment& segment, const ExportedSegment& files,
-                           std::int64_t now_ms) const;
+  // Verifies each object. The manifest comes last and goes first, so a segment that has one is complete. It
+  // is written only if `may_finish` is empty or returns true.
+  StoreResult<void> upload(const RemoteSegment& segment, const ExportedSegment& files, std::int64_t now_ms,
+                           const std::function<bool()>& may_finish = {}) const;
   StoreResult<void> remove(const RemoteSegment& segment) const;
   // Fails unless the store has all objects of the segment in their full length. Three small requests.
   StoreResult<void> check(const RemoteSegment& segment) const;

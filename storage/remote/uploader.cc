@@ -36,7 +36,8 @@ StoreResult<void> delete_segments(const PartitionObjects& objects, std::vector<R
   return removed;
 }
 
-StoreResult<std::optional<std::int64_t>> Uploader::copy_next(Log& log) {
+StoreResult<std::optional<std::int64_t>> Uploader::copy_next(Log& log, const OfferTask& offer) {
+  std::vector<RemoteSegment> events;
   if (attempt_ && attempt_->state == SegmentState::kCopied &&
       remote_->state_of(attempt_->id) != SegmentState::kCopying)
     attempt_.reset();
@@ -46,13 +47,20 @@ StoreResult<std::optional<std::int64_t>> Uploader::copy_next(Log& log) {
     const auto index = next_to_copy(log, view, remote_->covered_until(view.log_start_offset));
     if (!index) return std::nullopt;
     stored_state_.reset();
-    if (auto done = upload(log, view, *index); !done) return std::unexpected(done.error());
+    auto later = upload_from(log, view, *index, offer);
+    if (!later) return std::unexpected(later.error());
+    events = std::move(*later);
   }
-  if (auto done = environment_.publish({&*attempt_, 1}); !done) return std::unexpected(done.error());
-  const RemoteSegment copied = *std::exchange(attempt_, std::nullopt);
-  uploader_logger.info("Copied the offsets ", copied.start, " to ", copied.end - 1, " of ", log.partition(),
-                       " to ", objects_.key(copied));
-  return copied.bytes;
+  events.insert(events.begin(), *attempt_);
+  if (auto done = environment_.publish(events); !done) return std::unexpected(done.error());
+  attempt_.reset();
+  std::int64_t bytes = 0;
+  for (const RemoteSegment& copied : events) {
+    uploader_logger.info("Copied the offsets ", copied.start, " to ", copied.end - 1, " of ", log.partition(),
+                         " to ", objects_.key(copied));
+    bytes += copied.bytes;
+  }
+  return bytes;
 }
 
 // One batch has all events, so that no broker sees the offsets without a segment, or with both.
@@ -64,7 +72,7 @@ StoreResult<std::optional<std::int64_t>> Uploader::replace(Log& log, const Remot
   std::vector<RemoteSegment> events;
   std::int64_t bytes = 0;
   for (std::size_t index = *first; index <= *last; ++index) {
-    if (auto done = upload(log, view, index); !done) return std::unexpected(done.error());
+    if (auto done = upload(log, view, index, attempt_); !done) return std::unexpected(done.error());
     bytes += events.emplace_back(*std::exchange(attempt_, std::nullopt)).bytes;
   }
   events.emplace_back(lost).state = SegmentState::kDeleting;
@@ -74,7 +82,33 @@ StoreResult<std::optional<std::int64_t>> Uploader::replace(Log& log, const Remot
   return bytes;
 }
 
-StoreResult<void> Uploader::upload(Log& log, const CleaningView& view, std::size_t index) {
+// The manifests are written in order, so that a restore finds no gap. A repetition goes alone, so that an
+// outage leaves few unfinished segments.
+StoreResult<std::vector<RemoteSegment>> Uploader::upload_from(Log& log, const CleaningView& view,
+                                                              std::size_t first, const OfferTask& offer) {
+  constexpr std::size_t kMaxAtOnce = 4;
+  constexpr std::int64_t kMinBytes = 8 << 20;
+  std::size_t count = 1;
+  if (offer && !attempt_ && view.segments[first]->size() >= kMinBytes)
+    while (count < kMaxAtOnce && next_to_copy(log, view, view.segments[first + count]->base_offset()))
+      ++count;
+  std::vector<std::optional<RemoteSegment>> attempts(count);
+  std::vector<StoreResult<void>> outcomes(count);
+  attempts.front() = attempt_;
+  const std::size_t uploaded = upload_in_order(count, offer, [&](std::size_t number, UploadTurn turn) {
+    outcomes[number] = upload(log, view, first + number, attempts[number], turn);
+    return outcomes[number].has_value();
+  });
+  attempt_ = attempts.front();
+  if (uploaded == 0) return std::unexpected(outcomes.front().error());
+  std::vector<RemoteSegment> later;
+  for (std::size_t i = 1; i < uploaded; ++i) later.push_back(*attempts[i]);
+  return later;
+}
+
+StoreResult<void> Uploader::upload(Log& log, const CleaningView& view, std::size_t index,
+                                   std::optional<RemoteSegment>& attempt,
+                                   const std::function<bool()>& may_finish) const {
   const Segment& local = *view.segments[index];
   const std::int64_t end = view.segments[index + 1]->base_offset();
   const auto files = export_segment(log, local, end);
@@ -85,7 +119,7 @@ StoreResult<void> Uploader::upload(Log& log, const CleaningView& view, std::size
   const std::int64_t first = std::max(local.base_offset(), view.log_start_offset);
   epochs.truncate_from_start(first);
   if (!epochs.latest()) epochs.assign(0, first);
-  RemoteSegment segment{.id = attempt_ ? attempt_->id : Uuid(),
+  RemoteSegment segment{.id = attempt ? attempt->id : Uuid(),
                         .start = local.base_offset(),
                         .end = end,
                         .max_timestamp = *newest_ms,
@@ -93,17 +127,17 @@ StoreResult<void> Uploader::upload(Log& log, const CleaningView& view, std::size
                         .broker = environment_.broker_id,
                         .may_have_aborts = !files->transaction_index.empty(),
                         .epochs = {epochs.entries().begin(), epochs.entries().end()}};
-  if (segment != attempt_ || remote_->state_of(segment.id) != SegmentState::kCopying) {
+  if (segment != attempt || remote_->state_of(segment.id) != SegmentState::kCopying) {
     segment.id = Uuid::random(environment_.random);
     if (auto done = environment_.publish({&segment, 1}); !done) return done;
-    attempt_ = segment;
+    attempt = segment;
   }
-  auto done = objects_.upload(segment, *files, log.clock().wall_ms());
+  auto done = objects_.upload(segment, *files, log.clock().wall_ms(), may_finish);
   if (!environment_.is_leader() || log.damage() || log.cleaning_view().truncations != view.truncations) {
     (void)objects_.remove(segment);  // the leader tries that, too
     return unavailable("The replica has changed during the copy");
   }
-  if (done) attempt_->state = SegmentState::kCopied;
+  if (done) attempt->state = SegmentState::kCopied;
   return done;
 }
 

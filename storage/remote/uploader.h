@@ -9,6 +9,7 @@
 
 #include "common/random.h"
 #include "storage/log/log.h"
+#include "storage/remote/ordered_uploads.h"
 #include "storage/remote/partition_objects.h"
 #include "storage/remote/remote_log.h"
 
@@ -37,8 +38,9 @@ class Uploader {
         remote_(std::move(remote)),
         objects_(environment_.store, remote_->partition()) {}
 
-  // Copies the oldest segment that is due, and returns its bytes. Nullopt if none is due.
-  StoreResult<std::optional<std::int64_t>> copy_next(Log& log);
+  // Copies the oldest segment that is due, and returns its bytes. Nullopt if none is due. Threads that take
+  // an `offer` copy the next large segments at the same time.
+  StoreResult<std::optional<std::int64_t>> copy_next(Log& log, const OfferTask& offer = {});
   // Copies the offsets of a segment whose objects are missing or damaged again, and then gives it up. Returns
   // the bytes; nullopt unless the log has all these offsets in segments that are due.
   StoreResult<std::optional<std::int64_t>> replace(Log& log, const RemoteSegment& lost);
@@ -54,7 +56,12 @@ class Uploader {
   const std::shared_ptr<RemoteLog>& remote() const { return remote_; }
 
  private:
-  StoreResult<void> upload(Log& log, const CleaningView& view, std::size_t index);
+  StoreResult<void> upload(Log& log, const CleaningView& view, std::size_t index,
+                           std::optional<RemoteSegment>& attempt,
+                           const std::function<bool()>& may_finish = {}) const;
+  // Uploads `attempt_`. Returns the segments after it that were uploaded, too.
+  StoreResult<std::vector<RemoteSegment>> upload_from(Log& log, const CleaningView& view, std::size_t first,
+                                                      const OfferTask& offer);
 
   const Environment environment_;
   const std::shared_ptr<RemoteLog> remote_;

@@ -1,5 +1,6 @@
 """Buckets with policies and versions, servers that verify nothing, and the figures of tiered topics."""
 import json
+import time
 from urllib.parse import unquote
 from xml.etree import ElementTree
 
@@ -14,12 +15,15 @@ from tiered.log import SEGMENT_BYTES, Log
 from tiered.relay import Handler
 
 
-def with_large_segment(log):
-    log.create({"internal.segment.bytes": 9_500_000})
+def write_large(log, count):
     batch = encode([b"x" * 900_000])
-    for _ in range(11):
+    for _ in range(count):
         assert log.append(batch)["ErrorCode"] == 0
     return log
+
+
+def with_large_segment(log):
+    return write_large(log.create({"internal.segment.bytes": 9_500_000}), 11)
 
 
 @pytest.mark.quick
@@ -47,6 +51,20 @@ def test_a_large_segment_stays_until_its_copy_is_sound(start, minio, relay, kind
         wait("a copy fails", lambda: metric(log.service, "barnabas_remote_copy_errors_total"))
         assert log.local(log.leader()) == [0, 10]
     assert len(log.offloaded().consume()) == 11
+
+
+def test_a_backlog_is_uploaded_side_by_side_without_a_gap(start, relay):
+    first, second = (relay.fault("hold before", rf"PUT.*/{offset:020}-.*\.log") for offset in (0, 10))
+    with second:
+        with first:
+            log = with_large_segment(start())
+            first.wait()
+            write_large(log, 20)
+        wait("the third segment overtakes the second", lambda: relay.count(f"GET.*/{20:020}-.*indexes"))
+        time.sleep(0.3)  # its manifest would follow at once
+        assert not relay.count(f"PUT.*/{20:020}-.*manifest")
+    log.offloaded().wait_remote(0, 10, 20)
+    assert len(log.consume()) == 31
 
 
 def test_a_versioned_bucket_keeps_no_old_heartbeats(start, minio, relay, bucket):
