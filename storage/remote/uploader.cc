@@ -101,6 +101,8 @@ StoreResult<std::vector<RemoteSegment>> Uploader::upload_from(Log& log, const Cl
   });
   attempt_ = attempts.front();
   if (uploaded == 0) return std::unexpected(outcomes.front().error());
+  // The wait for the last upload may have been long. The next leader deletes the unfinished copies.
+  if (count > 1 && !environment_.is_leader()) return unavailable("The leader has changed during the copy");
   std::vector<RemoteSegment> later;
   for (std::size_t i = 1; i < uploaded; ++i) later.push_back(*attempts[i]);
   return later;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "storage/remote/ordered_uploads.h"
+#include "storage/tests/tiering_support.h"
 
 namespace barnabas::storage {
 namespace {
@@ -32,6 +33,18 @@ TEST(OrderedUploadsTest, DoNotWaitForBusyThreads) {
   EXPECT_EQ(upload_in_order(4, offer, upload), 1U);
   for (Task& task : late) task();
   EXPECT_EQ(calls, 1);
+}
+
+TEST(OrderedUploadsTest, AreNotPublishedAfterTheLeaderHasChanged) {
+  TieredWorld world;
+  TieredReplica replica(world, 9'500'000);
+  for (int i = 0; i < 21; ++i) ASSERT_TRUE(append(*replica.log, make_batch({.value_bytes = 900'000}), {}, 0));
+  int looks = 0, offers = 0;
+  const auto leads_for_one_upload = [&looks] { return ++looks == 1; };
+  Uploader uploader({world.store, *world.random, 1, world.publish, leads_for_one_upload}, world.remote);
+  EXPECT_FALSE(uploader.copy_next(*replica.log, [&offers](const Task&) { ++offers; }));
+  EXPECT_EQ(offers, 1);
+  EXPECT_FALSE(world.remote->newest());
 }
 
 }  // namespace
