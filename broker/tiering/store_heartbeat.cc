@@ -1,5 +1,6 @@
 #include "broker/tiering/store_heartbeat.h"
 
+#include <set>
 #include <utility>
 
 #include "common/logging.h"
@@ -13,10 +14,13 @@ const Logger store_heartbeat_logger("kafka.log.remote.RemoteLogManager");
 
 storage::StoreResult<void> StoreHeartbeat::read_ownership(const storage::Heartbeat& now) {
   const auto owns = storage::ownership_of(parts_.store, now.topics, now.cluster);
-  // No segment leaves the disk until the owner of its topic is known.
+  // No segment leaves the disk until the owner of its topic is known. One partition reports a failure for its
+  // topic, or an outage at the start would fill the log.
+  std::set<Uuid> reported;
   for (const auto& partition : parts_.partitions.all())
     if (parts_.is_running && now.topics.contains(partition->topic_id()) &&
-        !parts_.owns(partition->topic_id()).has_value())
+        !parts_.owns(partition->topic_id()).has_value() &&
+        (owns || reported.insert(partition->topic_id()).second))
       parts_.health.note(partition->name(), StoreWork::kRead, without_value(owns));
   const MutexLock lock(parts_.mutex);
   if (owns && std::exchange(parts_.ownership, *owns) != *owns) changed_();

@@ -97,8 +97,9 @@ def test_a_refused_list_is_reported_when_it_holds_up_segments(start, relay):
 
 def test_the_doctor_reports_that_the_owner_of_a_topic_cannot_be_read(start, relay):
     with relay.fault("403", "barnabas-owners"):
-        log = start().create()
+        log = start().create(count=20)
         wait("the doctor names the store", lambda: has_store_finding(log.service))
+        assert log.leader().log().count("Cannot read records from the object store") < 5
     wait("the finding is gone", lambda: not has_store_finding(log.service))
 
 
