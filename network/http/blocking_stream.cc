@@ -31,7 +31,6 @@ bool wait_for(int socket, short events, const BlockingStream::Limits& limits) {
 }  // namespace
 
 Result<BlockingStream, std::string> BlockingStream::connect(const std::string& host, std::uint16_t port,
-
                                                             const Limits& limits) {
   const auto addresses = network::resolve_for_connecting(host, port);
   if (!addresses) return unexpected(addresses.error());
