@@ -24,7 +24,7 @@ constexpr auto kPoint = field_tag(1);                                           
 constexpr auto kTemporality = field_tag(2, kVarint), kMonotonic = field_tag(3, kVarint);  // of Sum
 constexpr auto kPointAttribute = field_tag(7);                                       // of NumberDataPoint
 constexpr auto kAsDouble = field_tag(4, kFixed64), kAsInt = field_tag(6, kFixed64);  // likewise
-constexpr auto kKey = field_tag(1), kValue = field_tag(2);                           // of KeyValue
+constexpr auto kPairKey = field_tag(1), kValue = field_tag(2);                       // of KeyValue
 constexpr auto kStringValue = field_tag(1), kIntegerValue = field_tag(3, kVarint);   // of AnyValue
 constexpr std::uint64_t kDelta = 1;                                                  // AggregationTemporality
 
@@ -103,7 +103,8 @@ class OtlpDecoder {
       const ByteView value = last(pair.bytes, kValue).bytes;
       const ProtoField text = last(value, kStringValue), number = last(value, kIntegerValue);
       if ((text.tag == 0 && number.tag == 0) || point_.attributes.size() > OtlpPoint::kMaxAttributes) return;
-      point_.attributes.push_back({as_text(last(pair.bytes, kKey).bytes), as_text(text.bytes), std::nullopt});
+      point_.attributes.push_back(
+          {as_text(last(pair.bytes, kPairKey).bytes), as_text(text.bytes), std::nullopt});
       if (number.tag != 0) point_.attributes.back().number = static_cast<std::int64_t>(number.number);
     });
   }
