@@ -86,8 +86,9 @@ void ask_coordinator_for_offsets(groups::GroupCoordinator& coordinator, Question
           std::move(refused.begin(), refused.end(), std::back_inserter(fetched.topics));
         else
           fetched.topics.clear();
-        if (fetched.error == ErrorCode::kNotCoordinator ||
-            fetched.error == ErrorCode::kCoordinatorNotAvailable)
+        // Older Java consumers take this error as fatal (KAFKA-17267).
+        if (fetched.error == ErrorCode::kCoordinatorNotAvailable) fetched.error = ErrorCode::kNotCoordinator;
+        if (fetched.error == ErrorCode::kNotCoordinator)
           for (const groups::OffsetsTopic& topic : stable)
             fetched.topics.push_back(refused_topic(topic, ErrorCode::kUnstableOffsetCommit));
         done(std::move(fetched));

@@ -9,7 +9,7 @@ from harness import calls
 from harness.nodes import REPLICATED
 from harness.waiting import eventually
 
-COORDINATOR_NOT_AVAILABLE, UNSTABLE_OFFSET_COMMIT = 15, 88
+NOT_COORDINATOR, UNSTABLE_OFFSET_COMMIT = 16, 88
 
 
 def commit(node, offset):
@@ -47,7 +47,7 @@ def test_no_old_offset_is_stable_after_a_fast_takeover(cluster):
     assert stable_offset(cluster[1]) == (0, 0, 1)
     cluster.network.cut(way for way in cluster.network.all_directions() if cluster[1].host in way)
     replace_coordinator(cluster)
-    assert stable_offset(cluster[1]) == (COORDINATOR_NOT_AVAILABLE, UNSTABLE_OFFSET_COMMIT, -1)
+    assert stable_offset(cluster[1]) == (NOT_COORDINATOR, UNSTABLE_OFFSET_COMMIT, -1)
 
 
 def test_the_controller_confirms_a_coordinator_without_followers(cluster):
