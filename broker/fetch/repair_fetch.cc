@@ -21,6 +21,8 @@ ErrorCode read_intact_records(Partition& partition, std::int64_t offset, std::in
     return ErrorCode::kNone;
   }
   auto intact = storage::read_intact(log, offset, max_bytes);
+  // Segments that retention has deleted meanwhile would look like the gap of a compaction.
+  if (offset < log.local_start_offset()) return ErrorCode::kOffsetNotAvailable;
   if (!intact) return error_code_of(intact.error().code);
   if (intact->records.empty()) {
     data.log_start_offset = intact->next_offset;

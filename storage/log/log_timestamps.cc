@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/contains.h"
 #include "common/strings/text.h"
 #include "records/record.h"
 #include "storage/log/remote_tier.h"
@@ -41,6 +42,11 @@ IoResult<std::optional<TimestampOffset>> search_segment(const Segment& segment, 
   }
 }
 
+// After a compaction, another segment has its remaining records.
+bool has_left_log(const Log& log, const SegmentPtr& segment) {
+  return !contains(log.segment_list().copy(), segment);
+}
+
 StorageResult<std::optional<TimestampOffset>> search_local(const Log& log, std::int64_t timestamp) {
   if (log.is_offline()) return fail(StorageErrorCode::kDirectoryOffline, log.partition().to_string());
   const std::uint32_t renames = log.folder().renames();
@@ -50,6 +56,7 @@ StorageResult<std::optional<TimestampOffset>> search_local(const Log& log, std::
                           : IoResult<std::optional<TimestampOffset>>(std::unexpected(largest.error()));
     if (largest && largest->timestamp >= timestamp)
       record = search_segment(*segment, timestamp, log.local_start_offset());
+    if (!record && has_left_log(log, segment)) return search_local(log, timestamp);
     if (!record && segment->files().are_deleted()) continue;
     if (!record && record.error().code == EBADMSG)
       return fail(StorageErrorCode::kCorruptRecord, record.error().to_string());
@@ -96,6 +103,7 @@ StorageResult<std::optional<TimestampOffset>> offset_of_max_timestamp(const Log&
   TimestampMark mark;
   for (const SegmentPtr& segment : log.segment_list().copy()) {
     const auto largest = segment->largest_timestamp();
+    if (!largest && has_left_log(log, segment)) return offset_of_max_timestamp(log);
     if (!largest && segment->files().are_deleted()) continue;
     if (!largest && log.folder().moved_since(renames, largest.error())) return offset_of_max_timestamp(log);
     if (!largest) return log.folder().io_failure(largest.error());
@@ -107,11 +115,13 @@ StorageResult<std::optional<TimestampOffset>> offset_of_max_timestamp(const Log&
   if (!best) return std::nullopt;
   const std::int64_t end = best->size();
   const auto batch = best->find(mark.offset, end);
-  if (!batch && log.folder().moved_since(renames, batch.error())) return offset_of_max_timestamp(log);
+  if (!batch && (has_left_log(log, best) || log.folder().moved_since(renames, batch.error())))
+    return offset_of_max_timestamp(log);
   if (!batch) return log.folder().io_failure(batch.error());
   if (!*batch) return std::nullopt;
   auto record = search_batch(*best, (*batch)->position, end, (*batch)->max_timestamp, 0);
-  if (!record && log.folder().moved_since(renames, record.error())) return offset_of_max_timestamp(log);
+  if (!record && (has_left_log(log, best) || log.folder().moved_since(renames, record.error())))
+    return offset_of_max_timestamp(log);
   if (!record) return log.folder().io_failure(record.error());
   return *record;
 }
