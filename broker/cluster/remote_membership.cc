@@ -312,6 +312,14 @@ void RemoteMembership::register_again() {
     if (response && response->error_code == 0) {
       remote_membership_logger.info("Registered again, with epoch ", response->broker_epoch);
       epoch_ = response->broker_epoch;
+    } else if (response && response->error_code == protocol::wire(ErrorCode::kInvalidRegistration)) {
+      // This is final, as it is at a start. A removed node gets it.
+      remote_membership_logger.warn("Broker ", settings_.broker_id,
+                                    " cannot register again, and sends no more heartbeats");
+      const MutexLock lock(mutex_);
+      stopped_ = may_stop_ = true;
+      ++answers_;
+      changed_.notify_all();
     }
     beat_after(kRegistrationPause);
   });

@@ -66,10 +66,11 @@ def test_the_first_client_finds_the_whole_cluster(tmp_path):
         assert len(calls.partitions(address)["_schemas", 0]["ReplicaNodes"]) == 3
 
 
-def test_a_removed_node_returns_empty_at_the_next_start(tmp_path):
+def test_a_removed_node_returns_empty_at_the_next_start(tmp_path, capfd):
     with cluster(tmp_path) as address:
         fill(address, "orders")
         run(PROGRAM, "nodes", "remove", 2, "-b", address)
+        wait("it gives up", lambda: "no more heartbeats" in "".join(capfd.readouterr()))
     for _ in range(2):
         with cluster(tmp_path) as address:
             check(address, "orders")
