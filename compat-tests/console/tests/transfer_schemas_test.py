@@ -132,6 +132,17 @@ def test_ids_without_digests_get_a_warning_unless_they_seem_to_be_numbers(target
         assert done.returncode == 0 and (b"stay unchanged" in done.stderr) == warns
 
 
+def test_the_schema_of_a_context_travels(target, new_service):
+    register(target.url, ":.eu:price", record_type("Price", cents="long"))
+    assert register(target.url, ":.eu:orders-value", record_type("Order", id="int", price="Price"),
+                    references=[{"name": "Price", "subject": "price", "version": 1}]) == 2
+    write(target.service, "orders", [{"value": framed(2, ORDER)}])
+    lines = target.run("export", "orders", registry=False).stdout
+    other = Site(new_service)
+    assert other.run("import", "orders", stdin=lines).returncode == 0
+    assert other.decoded() == [DECODED]
+
+
 def test_mirrored_registries_need_no_option(source, new_service):
     mirror = Site(new_service)
     register(mirror.url, "price", record_type("Price", cents="long"))

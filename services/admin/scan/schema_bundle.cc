@@ -80,6 +80,14 @@ client::FromRegistry<std::string> ensure_version(CallerSchemas& schemas, const s
   return schemas.post(path, offer);
 }
 
+// Each context has its own ids. The subjects of the topic show which one its producers use.
+const StoredSchemas::Entry* stored_for_topic(const StoredSchemas& stored, const std::string& topic,
+                                             std::int32_t id) {
+  for (const bool is_key : {false, true})
+    if (const auto* entry = stored.by_version({":*:" + client::subject_of(topic, is_key), id})) return entry;
+  return stored.by_id(id);
+}
+
 }  // namespace
 
 std::optional<std::size_t> schema_header_in(const std::vector<RecordHeader>& headers, bool is_key) {
@@ -148,7 +156,7 @@ client::FromRegistry<FoundBundle> BundleFinder::in_topic(const serde::Frame& fra
     return unexpected(
         RegistryError{stored.error().kind == ClusterError::Kind::kRetriable ? 503 : 403,
                       concat("The topic ", topic, " cannot be read: ", stored.error().message)});
-  const StoredSchemas::Entry* entry = (*stored)->by_id(frame.id);
+  const StoredSchemas::Entry* entry = stored_for_topic(**stored, job_.parameter("topic_name"), frame.id);
   if (entry == nullptr) return unexpected(RegistryError{RegistryError::kNoSchema});
   BundleFetch fetch{[&stored](const SubjectVersion& one) -> client::FromRegistry<serde::Source> {
     if (const StoredSchemas::Entry* found = (*stored)->by_version(one)) return found->source;
@@ -157,7 +165,10 @@ client::FromRegistry<FoundBundle> BundleFinder::in_topic(const serde::Frame& fra
   std::vector<std::string> subjects;
   subjects.reserve(entry->versions.size());
   for (const SubjectVersion& version : entry->versions) subjects.push_back(version.first);
-  auto bundle = fetch.run(entry->source, std::move(subjects));
+  serde::Source source = entry->source;
+  for (serde::Reference& reference : source.references)
+    reference.subject = serde::in_context(serde::context_of(subjects.front()), reference.subject);
+  auto bundle = fetch.run(std::move(source), std::move(subjects));
   if (bundle) bundle->is_from_topic = true;
   return bundle;
 }
