@@ -5,6 +5,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "client/admin/replicas.h"
+#include "common/contains.h"
 #include "tools/admin/offsets.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/call.h"
@@ -38,8 +40,29 @@ std::map<std::string, std::string> topic_settings(const Call& call, Names flags)
   return settings;
 }
 
+// For replicas_of(). Only a partition with a replica that is not in sync can be moving.
+std::vector<Topic> with_adding_replicas(const Call& call, std::vector<Topic> topics) {
+  std::map<TopicPartition, Partition*> behind;
+  for (Topic& topic : topics)
+    if (!topic.partitions.empty() && topic.partitions[0].isr.size() < topic.partitions[0].replicas.size())
+      behind[{topic.name, 0}] = &topic.partitions.front();
+  if (behind.empty()) return topics;
+  try {
+    AdminClient brief(call.admin());
+    brief.limit_time(std::chrono::seconds(2));
+    for (const auto& [name, move] : brief.call(client::list_reassignments()))
+      if (behind.contains(name)) behind.at(name)->adding_replicas = move.adding;
+  } catch (const Failure&) {
+    return topics;  // They are shown without a controller or the right to ask it, too.
+  }
+  return topics;
+}
+
 std::string replicas_of(const Topic& topic) {
-  return concat(topic.partitions.empty() ? 0 : topic.partitions.front().replicas.size());
+  if (topic.partitions.empty()) return "0";
+  const Partition& first = topic.partitions.front();
+  return concat(std::ranges::count_if(
+      first.replicas, [&first](std::int32_t id) { return !contains(first.adding_replicas, id); }));
 }
 
 std::vector<Row> summary_of(AdminClient&, const Topic& topic) {
@@ -143,8 +166,9 @@ int topic_alter_config(const Call& call) {
 int topic_list(const Call& call) {
   AdminClient admin(call.admin());
   std::vector<Row> rows{{"NAME", "PARTITIONS", "REPLICAS"}};
-  const auto topics = call.arguments().empty() ? list_topics(admin, call.is_on("internal"))
-                                               : describe_topics(admin, call.arguments());
+  const auto topics =
+      with_adding_replicas(call, call.arguments().empty() ? list_topics(admin, call.is_on("internal"))
+                                                          : describe_topics(admin, call.arguments()));
   for (const Topic& topic : topics)
     rows.push_back({topic.name, concat(topic.partitions.size()), replicas_of(topic)});
   if (call.wants_json()) {
@@ -190,13 +214,13 @@ int topic_describe(const Call& call) {
   AdminClient admin(call.admin());
   if (call.wants_json()) {
     json::Value list = json::Value::array();
-    for (const Topic& topic : describe_topics(admin, call.arguments()))
+    for (const Topic& topic : with_adding_replicas(call, describe_topics(admin, call.arguments())))
       list.push_back(description_of(admin, topic));
     print_line(json::print(list));
     return 0;
   }
   bool is_first = true;
-  for (const Topic& topic : describe_topics(admin, call.arguments())) {
+  for (const Topic& topic : with_adding_replicas(call, describe_topics(admin, call.arguments()))) {
     for (const Section& section : shown) {
       if (!std::exchange(is_first, false)) print("\n");
       if (shown.size() > 1) print_line(section.title, "\n", std::string(section.title.size(), '='));

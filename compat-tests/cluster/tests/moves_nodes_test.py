@@ -97,6 +97,9 @@ def test_a_partition_that_is_added_during_a_move_gets_the_factor_of_its_topic(th
     fill(three, [3])
     answer(at, f"nodes remove 3 {SLOW} --no-wait")
     wait("it moves", lambda: len(replicas(at)[0]) == 2)
+    assert end(begin(at, "topic list orders"))[0].split()[-3:] == ["orders", "1", "1"]
+    for url in (cluster_url(three.endpoints[0]), own_url(three.endpoints[0])):
+        assert call("GET", f"{url}/topics/orders")["replication_factor"] == 1
     three.tool("topics", "--alter", "--topic", "orders", "--partitions", "2")
     wait("the partition", lambda: len(replicas(at)) == 2)
     assert len(replicas(at)[1]) == 1

@@ -1,4 +1,5 @@
 #include "services/admin/cluster/topics.h"
+#include "common/contains.h"
 #include "common/strings/text.h"
 #include "protocol/acl_names.h"
 #include "services/admin/list.h"
@@ -28,7 +29,11 @@ Json topic_json(const Call& call, const Topic& topic) {
   Json json = call.item("KafkaTopic", {"topics", topic.name}, "/topic=" + topic.name);
   json["topic_name"] = topic.name;
   json["is_internal"] = topic.internal;
-  json["replication_factor"] = topic.partitions.empty() ? 0 : topic.partitions.front().replicas.size();
+  const auto is_settled = [&topic](std::int32_t id) {
+    return !contains(topic.partitions[0].adding_replicas, id);
+  };
+  json["replication_factor"] =
+      topic.partitions.empty() ? 0 : std::ranges::count_if(topic.partitions[0].replicas, is_settled);
   json["partitions_count"] = topic.partitions.size();
   json["partitions"] = call.related({"topics", topic.name, "partitions"});
   json["configs"] = call.related({"topics", topic.name, "configs"});
@@ -37,14 +42,31 @@ Json topic_json(const Call& call, const Topic& topic) {
   return json;
 }
 
+// Only a partition with a replica that is not in sync can be moving. Topics are shown without a controller,
+// too.
+std::vector<Topic> with_first_moves(Job& job, std::vector<Topic> topics) {
+  std::vector<std::string> names;
+  for (const Topic& topic : topics)
+    if (!topic.partitions.empty() && topic.partitions[0].isr.size() < topic.partitions[0].replicas.size())
+      names.push_back(topic.name);
+  if (names.empty()) return topics;
+  Requester brief = job.requester.within(std::chrono::seconds(1));
+  for (Topic& moving : cluster::describe_topics(brief, names, cluster::Reassignments::kIncluded)
+                           .value_or(std::vector<Topic>()))
+    if (const auto at = std::ranges::lower_bound(topics, moving.name, {}, &Topic::name); at != topics.end())
+      *at = std::move(moving);
+  return topics;
+}
+
 Json list_topics(Job& job) {
-  return send_list(job, "KafkaTopicList", operations::visible_topics(job, cluster::Reassignments::kOmitted),
+  return send_list(job, "KafkaTopicList",
+                   with_first_moves(job, operations::visible_topics(job, cluster::Reassignments::kOmitted)),
                    &Topic::name, topic_json);
 }
 
 Json get_topic(Job& job) {
-  return topic_json(job,
-                    job.call(cluster::topic, job.parameter("topic_name"), cluster::Reassignments::kOmitted));
+  const Topic topic = job.call(cluster::topic, job.parameter("topic_name"), cluster::Reassignments::kOmitted);
+  return topic_json(job, with_first_moves(job, {topic}).front());
 }
 
 // {"0": [1, 2], "1": [2, 3]}: a list of brokers for every partition, from 0 on.

@@ -116,7 +116,19 @@ std::optional<std::map<std::string, Json>> readers_of(const Job& job, const std:
   return readers;
 }
 
-Json topic_summary(const Job& job, const Topic& topic, const PartitionDetails& details,
+// Empty without a controller. Only a partition with a replica that is not in sync can be moving.
+client::Reassignments moves_for_summaries(Job& job, const std::vector<Topic>& topics) {
+  for (const Topic& topic : topics)
+    for (const Partition& partition : topic.partitions)
+      if (partition.isr.size() < partition.replicas.size())
+        return job.requester.within(std::chrono::seconds(1))
+            .call(client::list_reassignments())
+            .value_or(client::Reassignments());
+  return {};
+}
+
+Json topic_summary(const Job& job, const Topic& topic, const client::Reassignments& moves,
+                   const PartitionDetails& details,
                    const std::optional<std::map<std::string, Json>>& readers) {
   Count offsets = 0, bytes = 0;
   std::size_t replicas = 0, offline = 0, under_replicated = 0;
@@ -125,7 +137,10 @@ Json topic_summary(const Job& job, const Topic& topic, const PartitionDetails& d
     const Count start = count_in(details.starts, name), end = count_in(details.ends, name);
     offsets = sum_of(offsets, start && end ? Count(*end - *start) : std::nullopt);
     bytes = sum_of(bytes, count_in(details.bytes, name));
-    replicas = std::max(replicas, partition.replicas.size());
+    const auto move = moves.find(name);
+    replicas =
+        std::max(replicas, move == moves.end() ? partition.replicas.size()
+                                               : move->second.replicas.size() - move->second.adding.size());
     offline += partition.leader < 0 ? 1 : 0;
     under_replicated += partition.isr.size() < partition.replicas.size() ? 1 : 0;
   }
@@ -148,8 +163,9 @@ Json list_topic_summaries(Job& job) {
   const std::size_t total = keep_page(job.request, topics, &Topic::name);
   const PartitionDetails details = partition_details(job, topics);
   const auto readers = readers_of(job, topics);
+  const auto moves = moves_for_summaries(job, topics);
   Json list = Json::array();
-  for (const Topic& topic : topics) list.push_back(topic_summary(job, topic, details, readers));
+  for (const Topic& topic : topics) list.push_back(topic_summary(job, topic, moves, details, readers));
   return {{"total_count", total}, {"data", std::move(list)}};
 }
 
@@ -160,7 +176,8 @@ Json get_topic_summary(Job& job) {
     return {};
   }
   const PartitionDetails details = partition_details(job, topics);
-  Json json = topic_summary(job, topics.front(), details, readers_of(job, topics));
+  Json json =
+      topic_summary(job, topics.front(), moves_for_summaries(job, topics), details, readers_of(job, topics));
   Json& partitions = json["partitions"] = Json::array();
   for (const Partition& partition : topics.front().partitions) {
     const TopicPartition name{topics.front().name, partition.index};
