@@ -1,6 +1,8 @@
 // Lets several threads share one piece of work.
 #pragma once
 
+#include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <system_error>
 #include <thread>
@@ -18,6 +20,14 @@ void run_side_by_side(std::size_t threads, const auto& work) {
     return work();
   }
   work();
+}
+
+// Calls `work` once with each index below `count`.
+void for_each_side_by_side(std::size_t count, std::size_t threads, const auto& work) {
+  std::atomic<std::size_t> next = 0;
+  run_side_by_side(std::min(count, threads), [&] {
+    for (std::size_t i = next++; i < count; i = next++) work(i);
+  });
 }
 
 }  // namespace barnabas

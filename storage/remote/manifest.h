@@ -71,7 +71,7 @@ struct Heartbeat {
   std::int32_t broker = 0;
   std::int64_t written_ms = 0;
   std::int64_t interval_ms = 0;
-  std::set<Uuid> topics = {};  // the tiered ones with a replica on the broker
+  std::set<Uuid> topics = {};  // the tiered ones with a replica on the broker, and `cluster`
   // See store_claim.h. Earlier versions write none of these.
   Uuid place = {};  // a digest of the broker's directory and addresses; a copy of the files has another one
   Uuid boot = {};   // a digest of the kernel's boot id

@@ -5,6 +5,7 @@
 
 #include "common/logging.h"
 #include "common/strings/text.h"
+#include "storage/remote/backup_folder.h"
 #include "storage/remote/store_scan.h"
 #include "storage/remote/whole_objects.h"
 
@@ -67,6 +68,8 @@ StoreResult<std::map<std::string, StoreResult<Heartbeat>>> read_heartbeats(Objec
 }
 
 StoreResult<bool> FencedStore::is_foreign(const std::string& key) {
+  if (key.starts_with(kBackups))
+    if (auto claimed = claim_.check_write(); !claimed) return std::unexpected(claimed.error());
   const auto partition = partition_of_object(key);
   if (!partition) return false;
   const auto owner = owner_of(store_, partition->topic_id);
@@ -90,7 +93,8 @@ StoreResult<void> FencedStore::remove(const std::string& key) {
   const auto foreign = is_foreign(key);
   if (!foreign) return std::unexpected(foreign.error());
   if (!*foreign) {
-    auto allowed = partition_of_object(key) ? claim_.check_deletion() : StoreResult<void>();
+    auto allowed =
+        partition_of_object(key) || key.starts_with(kBackups) ? claim_.check_deletion() : StoreResult<void>();
     return allowed ? store_.remove(key) : allowed;
   }
   ownership_logger.debug("Keeping ", key, ", which a restore has given to another cluster");

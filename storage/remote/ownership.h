@@ -29,7 +29,7 @@ StoreResult<std::map<std::string, StoreResult<Heartbeat>>> read_heartbeats(Objec
 
 // Asks for the store's identity, the claim and the owner before each change of a partition's objects. In a
 // wrong store, or without the claim, changes fail. For a topic of another cluster, put() fails, and remove()
-// succeeds and keeps the object.
+// succeeds and keeps the object. Changes of a backup need only the claim.
 class FencedStore final : public ObjectStore {
  public:
   // The references outlive the object. Any thread calls `cluster`.

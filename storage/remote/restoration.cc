@@ -34,6 +34,10 @@ StoreResult<std::optional<RemotePrefix>> newest_prefix(ObjectStore& store, Remot
 
 StorageResult<void> lead_after(Log& log, const RemotePrefix& prefix, std::int32_t leader_epoch) {
   if (auto done = log.tiering().continue_after(prefix); !done) return done;
+  return abort_open_transactions(log, leader_epoch);
+}
+
+StorageResult<void> abort_open_transactions(Log& log, std::int32_t leader_epoch) {
   for (const ActiveProducer& producer : log.producers().active()) {
     if (producer.transaction_start_offset < 0) continue;
     records::BatchOptions options;

@@ -16,5 +16,6 @@ StoreResult<std::optional<RemotePrefix>> newest_prefix(ObjectStore& store, Remot
 
 // Lets a leader's log continue after `prefix`. Aborts the transactions whose markers were not copied.
 StorageResult<void> lead_after(Log& log, const RemotePrefix& prefix, std::int32_t leader_epoch);
+StorageResult<void> abort_open_transactions(Log& log, std::int32_t leader_epoch);
 
 }  // namespace barnabas::storage

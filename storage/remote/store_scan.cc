@@ -95,9 +95,16 @@ StoreResult<std::vector<StoredTopic>> scan_store(ObjectStore& store, const std::
     if (partition && (names.empty() || names.contains(partition->name.topic))) partitions.insert(*partition);
   });
   if (!listed) return std::unexpected(listed.error());
+  const std::vector<RemotePartition> ordered(partitions.begin(), partitions.end());
+  std::vector<StoreResult<StoredPartition>> scans(ordered.size());
+  std::atomic<bool> has_failed = false;
+  for_each_side_by_side(ordered.size(), 16, [&](std::size_t i) {
+    if (!has_failed) scans[i] = scan_partition(store, RemoteLog(ordered[i]));
+    if (!scans[i]) has_failed = true;
+  });
   std::vector<StoredTopic> topics;
-  for (const RemotePartition& partition : partitions) {
-    auto stored = scan_partition(store, RemoteLog(partition));
+  for (std::size_t i = 0; const RemotePartition& partition : ordered) {
+    auto& stored = scans[i++];
     if (!stored) return std::unexpected(stored.error());
     if (topics.empty() || topics.back().id != partition.topic_id)
       topics.push_back({partition.name.topic, partition.topic_id});
