@@ -57,7 +57,7 @@ constexpr Command kCommands[] = {
     {"import", "--bootstrap-server HOST:PORT --topic NAME [OPTION]...",
      "writes the records of such lines to a topic", run_import},
     {"storage", "(random-uuid | format | info | check | restore) [OPTION]...",
-     "formats log directories, finds damaged files, and restores tiered topics",
+     "formats log directories, finds damaged files, and restores backups",
      [](Arguments arguments) { return run_storage_tool(arguments); }},
     {"complete", {}, {}, run_complete},
     {"container", {}, {}, run_container},

@@ -40,6 +40,7 @@ storage::StoreResult<void> RestoreGuard::look() {
   }
   for (const auto& entry : *heartbeats) listed_.insert(entry.first);
   looked_ms_ = begun_ms;
+  fresh_until_ms_ = outcome ? clock_.monotonic_ms() + kHeartbeatLookMs : 0;
   return outcome;
 }
 
@@ -52,16 +53,17 @@ storage::StoreResult<void> RestoreGuard::check(const storage::StoredTopic& topic
     if (partition.is_from_kafka) kafka_ms = std::max(kafka_ms, partition.written_ms);
   bool has_heartbeat = false;
   for (bool is_first = true;; is_first = false) {
-    if (auto done = look(); !done) return done;
+    if (!is_first || clock_.monotonic_ms() >= fresh_until_ms_)
+      if (auto done = look(); !done) return done;
     std::int64_t silent_at_ms = 0;
     for (const auto& [key, one] : watched_) {
       if (!one.heartbeat.may_have(topic.id)) continue;
       has_heartbeat |= one.heartbeat.written_ms > kafka_ms;
       if (one.heartbeat.cluster == cluster) continue;
       if (one.has_changed)
-        return storage::unavailable(
-            concat("Broker ", one.heartbeat.broker, " of another cluster still runs with it, as ", key,
-                   " shows. Stop that cluster, or restore from a copy of the store."));
+        return storage::unavailable(concat("Broker ", one.heartbeat.broker,
+                                           " of another cluster still runs with it, as ", key,
+                                           " shows. Stop that cluster, or practice with --drill."));
       silent_at_ms = std::max(silent_at_ms, one.silent_at_ms);
     }
     if (silent_at_ms <= looked_ms_) break;

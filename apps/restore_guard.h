@@ -36,6 +36,7 @@ class RestoreGuard {
   std::map<std::string, Watched> watched_;
   std::set<std::string> listed_;  // also the keys that could not be read
   std::int64_t looked_ms_ = -1;
+  std::int64_t fresh_until_ms_ = 0;  // so that not each of many topics needs a look
 };
 
 }  // namespace barnabas::apps

@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
-#include <type_traits>
+#include <thread>
 
 #include "apps/restore_guard.h"
+#include "apps/restore_state.h"
 #include "apps/storage_tool.h"
 #include "broker/configs/live_configs.h"
 #include "broker/configs/tiering_checks.h"
@@ -14,13 +15,13 @@
 #include "broker/tiering/segment_topic.h"
 #include "client/admin/configs.h"
 #include "client/admin/offsets.h"
+#include "client/admin/replicas.h"
 #include "client/admin/topics.h"
 #include "controller/managers/tiered_topics.h"
 #include "node/object_stores/open_store.h"
 #include "node/server_config.h"
 #include "storage/files/posix_file_system.h"
 #include "storage/remote/ownership.h"
-#include "storage/remote/restoration.h"
 #include "tools/admin/client.h"
 #include "tools/framework/print.h"
 #include "tools/tools.h"
@@ -30,30 +31,20 @@ namespace {
 
 using storage::StoredTopic;
 
-// Clients that have outlived the cluster may know epochs that no uploaded record has.
-constexpr std::int64_t kEpochMargin = 10'000;
 constexpr std::chrono::seconds kRestoreStepTime(60);
 
 tools::Syntax restore_syntax() {
   return tools::connecting(
-      "Brings tiered topics back from their object store into a running cluster that uses the same store. "
+      "Restores a backup and tiered topics into a running cluster that uses the same object store. "
       "The cluster that has written them must be gone. Can be repeated. Exits with 1 if anything in the "
       "store was not restored.",
       {{"config", "file", "The settings of a broker, which name the object store."},
        {"override", "key=value", "A setting that takes precedence over the file."},
        {"topic", "name", "Restores only this topic. Can be given several times."},
+       {"cluster", "id", "Chooses among the backups of several clusters."},
+       {"drill", {}, "Only reads the store, so the old cluster may run. Copies tiered topics to the disks."},
        {"force", {}, "Does not check that the old cluster is gone."},
        {"dry-run", {}, "Only prints what the store has. Needs no cluster."}});
-}
-
-tools::Failure restore_failure(std::string message) {
-  return {"java.lang.IllegalStateException", std::move(message)};
-}
-
-template <class T>
-T restored_value(storage::StoreResult<T> outcome) {
-  if (!outcome) throw restore_failure(std::move(outcome.error().message));
-  if constexpr (!std::is_void_v<T>) return std::move(*outcome);
 }
 
 // A new topic needs some time to get its leaders.
@@ -79,70 +70,6 @@ std::unique_ptr<storage::ObjectStore> store_of(const tools::Options& options, st
   return std::move(*store);
 }
 
-// Prints the offsets that the store has, and returns the log's end. Clears `is_whole` if some are missing.
-std::int64_t describe_stored(storage::ObjectStore& store, const StoredTopic& topic, std::int32_t number,
-                             bool& is_whole) {
-  const TopicPartition name{topic.name, number};
-  const auto stored = topic.partitions.find(number);
-  if (stored != topic.partitions.end())
-    for (const std::string& problem : stored->second.problems) {
-      tools::print_error_line(problem);
-      is_whole = false;
-    }
-  if (stored == topic.partitions.end() || (stored->second.segments.empty() && !stored->second.state)) {
-    tools::print_line(name, ": no records in the store; the log begins again at offset 0");
-    return 0;
-  }
-  storage::RemoteLog remote({topic.id, name});
-  for (const auto& event : missing_events(stored->second, remote)) remote.apply(event);
-  const storage::RemotePrefix past =
-      restored_value(storage::newest_prefix(store, remote)).value_or(storage::RemotePrefix());
-  const std::int64_t end = std::max(past.start, past.end);
-  if (const std::size_t count = stored->second.before_start; count > 0)
-    tools::print_line(name, ": ", count, " segments lie before offset ", past.start,
-                      ", where the log starts by its ", storage::kStateName,
-                      "; they stay unused in the store");
-  const std::int64_t reached = stored->second.state ? stored->second.state->end : 0;
-  tools::print_line(name, ": ",
-                    past.start < end ? concat("offsets ", past.start, " to ", end - 1) : "no records",
-                    "; records from offset ", end, " on were never uploaded",
-                    reached > end ? concat(" (at least up to ", reached - 1, ")") : "");
-  for (std::int64_t offset = remote.covered_until(past.start); offset < end;
-       offset = remote.covered_until(offset)) {
-    const auto next = remote.at_or_after(offset);
-    const std::int64_t first = std::exchange(offset, next ? next->start : end);
-    tools::print_line(name, ": the store lacks the offsets ", first, " to ", offset - 1,
-                      "; put them back and repeat this, or let consumers seek past them");
-    is_whole = false;
-  }
-  return end;
-}
-
-client::NewTopic topic_to_restore(const StoredTopic& topic) {
-  if (topic.partitions.empty()) return {topic.name, 0};  // see add_emptied()
-  client::NewTopic wanted{topic.name, topic.partitions.rbegin()->first + 1};
-  // Without the settings, a default retention could delete the records at once.
-  controller::ConfigMap configs{
-      {"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}};
-  std::int64_t epoch = 0;
-  for (const auto& [number, partition] : topic.partitions) {
-    for (const auto& segment : partition.segments)
-      epoch = std::max<std::int64_t>(epoch, segment.epochs.back().epoch);
-    if (!partition.state) continue;
-    wanted.partitions_count = std::max(*wanted.partitions_count, partition.state->partitions);
-    wanted.replication_factor = partition.state->replicas;
-    configs = partition.state->configs;
-  }
-  if (!wanted.replication_factor)
-    tools::print_line(
-        topic.name,
-        ": the store has no settings; retention is unlimited, and later partitions may be missing");
-  configs["remote.storage.enable"] = "true";
-  configs[std::string(controller::kRestoredTopic)] = concat(topic.id, ':', epoch + kEpochMargin);
-  wanted.configs.assign(configs.begin(), configs.end());
-  return wanted;
-}
-
 client::Topic current_topic(tools::AdminClient& client, const std::string& name) {
   return client.call(client::find_topics(std::vector{name})).at(0);
 }
@@ -153,22 +80,6 @@ Uuid cluster_of(tools::AdminClient& client) {
   return topic.error == protocol::ErrorCode::kNone ? topic.id : Uuid();
 }
 
-void create_restored(tools::AdminClient& client, const StoredTopic& topic, client::NewTopic wanted) {
-  if (const client::Topic existing = current_topic(client, topic.name);
-      existing.error == protocol::ErrorCode::kNone) {
-    if (existing.id != topic.id)
-      throw restore_failure("The cluster has another topic with this name. Delete it first.");
-    return;
-  }
-  if (const auto brokers = static_cast<std::int32_t>(client.nodes().nodes.size());
-      wanted.replication_factor > brokers) {
-    tools::print_line(topic.name, ": the cluster has brokers for only ", brokers, " of its ",
-                      *wanted.replication_factor, " replicas");
-    wanted.replication_factor = brokers;
-  }
-  client.call(client::create_topic(wanted));
-}
-
 // -1 unless a leader serves the partition.
 std::int64_t served_offset(tools::AdminClient& client, const client::Topic& topic, std::int32_t number,
                            std::int64_t timestamp) {
@@ -177,19 +88,6 @@ std::int64_t served_offset(tools::AdminClient& client, const client::Topic& topi
   return broker::position_at(client.sender(), {{topic.name, number}, leader, {}}, timestamp)
       .value_or(client::Position{-1})
       .offset;
-}
-
-storage::StoreResult<void> check_served(tools::AdminClient& client, const std::string& name,
-                                        const std::vector<std::int64_t>& ends) {
-  const client::Topic topic = current_topic(client, name);
-  for (std::size_t i = 0; i < ends.size(); ++i) {
-    const TopicPartition partition{name, static_cast<std::int32_t>(i)};
-    if (served_offset(client, topic, partition.partition, client::kLatest) < ends[i])
-      return storage::unavailable(concat("The leader of ", partition,
-                                         " does not serve the records. Read its log, and check that it uses "
-                                         "the same store."));
-  }
-  return {};
 }
 
 // A leader that already serves the log would only delete the segments that are no part of it. Returns their
@@ -267,8 +165,9 @@ void take_over(tools::AdminClient& client, storage::ObjectStore& store, broker::
   repeat_step(client, [&] { return storage::set_owner(store, topic.id, cluster); });
 }
 
-// The leaders wait while the topic has the setting kRestoredTopic, and then continue after the segments.
-void restore_topic(tools::AdminClient& client, broker::SegmentTopic& segments, const StoredTopic& topic) {
+// Tells the cluster about the segments. Returns a sentence about those that it cannot use, if there are any.
+std::string publish_segments(tools::AdminClient& client, broker::SegmentTopic& segments,
+                             const StoredTopic& topic) {
   const client::Topic current = current_topic(client, topic.name);
   std::string unused;
   for (auto entry : topic.partitions) {
@@ -278,24 +177,230 @@ void restore_topic(tools::AdminClient& client, broker::SegmentTopic& segments, c
       unused += concat(count, " segments of ", name.name, " are outside the log that is now served. ");
     repeat_step(client, [&] { return segments.add_missing(name, entry.second); });
   }
-  client.call(client::alter_configs({client::ConfigType::kTopic, topic.name},
-                                    {{std::string(controller::kRestoredTopic)}}));
-  if (!unused.empty())
-    throw restore_failure(unused +
-                          "Do not delete the topic, which would delete its objects. Restore a complete copy "
-                          "of the old store into a new cluster.");
+  return unused;
 }
 
-// Adds the named topics of the cluster whose objects were all deleted after a restore.
-void add_emptied(tools::AdminClient& client, storage::ObjectStore& store, const std::set<std::string>& names,
-                 std::vector<StoredTopic>& topics) {
-  for (const std::string& name : names) {
-    if (std::ranges::count(topics, name, &StoredTopic::name) > 0) continue;
-    const client::Topic current = current_topic(client, name);
-    if (current.error == protocol::ErrorCode::kNone && restored_value(storage::owner_of(store, current.id)))
-      topics.push_back({name, current.id});
+// Marks the topic as failed if `step` throws.
+void try_for_topic(RestorePlan& plan, PlannedTopic& topic, FunctionRef<void()> step) {
+  try {
+    if (topic.stage != PlannedTopic::Stage::kFailed) step();
+  } catch (const tools::Failure& failure) {
+    topic.stage = PlannedTopic::Stage::kFailed;
+    plan.problems.push_back(concat("Topic ", topic.stored.name, " with the id ", topic.stored.id,
+                                   " is not restored. ", failure.message()));
   }
 }
+
+void print_planned(RestorePlan& plan, const PlannedTopic& topic) {
+  for (std::int32_t number = 0; const PlannedLog& log : topic.logs) {
+    const TopicPartition name{topic.stored.name, number++};
+    for (const std::string& line : log.lines) tools::print_line(name, ": ", line);
+    for (const std::string& problem : log.problems) plan.problems.push_back(concat(name, ": ", problem));
+    if (!log.refusal.empty()) throw restore_failure(log.refusal);
+  }
+}
+
+// Carries out a plan, and adds to its problems. For one thread; the arguments outlive the object.
+class RestoreRun {
+ public:
+  RestoreRun(const tools::Options& options, tools::AdminClient& client, storage::ObjectStore& store,
+             RestoreGuard& guard, RestorePlan& plan)
+      : options_(options), client_(client), store_(store), guard_(guard), plan_(plan) {}
+
+  void run() {
+    if (!is_drill_ && !plan_.topics.empty()) check_writable();
+    for (PlannedTopic& topic : plan_.topics) try_for_topic(plan_, topic, [&] { create(topic); });
+    for (PlannedTopic& topic : plan_.topics) try_for_topic(plan_, topic, [&] { begin_loading(topic); });
+    await_leaders();
+    restore_commits(client_, plan_);
+    const bool has_begun =
+        plan_.topics.empty() || std::ranges::count(plan_.topics, Stage::kServed, &PlannedTopic::stage) > 0;
+    if (plan_.cluster.is_zero() || options_.has("topic") || !has_begun) return;
+    const Uuid cluster = cluster_of(client_);
+    // A repetition must not bring back rights that were removed since.
+    if (storage::owner_of(store_, plan_.cluster).value_or(std::nullopt) == cluster) return;
+    try {
+      restore_group_configs(client_, plan_.definitions);
+      restore_access(client_, plan_.definitions);
+      if (!is_drill_ && !cluster.is_zero())
+        restored_value(storage::set_owner(store_, plan_.cluster, cluster));
+    } catch (const tools::Failure& failure) {
+      plan_.problems.push_back(
+          concat("Not all settings of groups, users, quotas and ACLs are restored. ", failure.message()));
+    }
+  }
+
+ private:
+  using Stage = PlannedTopic::Stage;
+
+  void check_writable() {
+    const std::string key = "barnabas-owners/probe";
+    if (const auto done = storage::put_verified(store_, key, as_bytes("\n")); !done)
+      throw restore_failure(done.error().message + ". With a read-only key, add --drill.");
+    (void)store_.remove(key);  // nothing reads it
+  }
+
+  void check_unused(const StoredTopic& topic) {
+    const Uuid own = cluster_of(client_);
+    if (plan_.cluster.is_zero() || !topic.partitions.empty()) return restored_value(guard_.check(topic, own));
+    if (is_old_cluster_gone_) return;
+    // Heartbeats list their cluster among their topics. An earlier restore's cluster has the same topic ids.
+    const auto successor = storage::owner_of(store_, plan_.cluster).value_or(std::nullopt);
+    for (const Uuid& id : {plan_.cluster, successor.value_or(own)})
+      if (id != own) restored_value(guard_.check({topic.name, id}, own));
+    is_old_cluster_gone_ = true;
+  }
+
+  void create(PlannedTopic& topic) {
+    const std::string& name = topic.stored.name;
+    if (!is_drill_ && !options_.has("force")) check_unused(topic.stored);
+    if (const auto brokers = static_cast<std::int32_t>(client_.nodes().nodes.size());
+        topic.wanted.replication_factor > brokers) {
+      tools::print_line(name, ": the cluster has brokers for only ", brokers, " of its ",
+                        *topic.wanted.replication_factor, " replicas");
+      topic.wanted.replication_factor = brokers;
+    }
+    repeat_step(client_, [&]() -> storage::StoreResult<void> {
+      if (const client::Topic existing = current_topic(client_, name);
+          existing.error == protocol::ErrorCode::kNone) {
+        if (existing.id == topic.setting.id) return {};
+        // A registry creates its topic at the start, and again after this deletion.
+        const std::int64_t end = name == plan_.definitions.schemas_topic && existing.partitions.size() == 1
+                                     ? served_offset(client_, existing, 0, client::kLatest)
+                                     : 1;
+        if (end < 0)
+          return storage::unavailable("The cluster has another topic with this name, without a leader.");
+        if (end > 0) throw restore_failure("The cluster has another topic with this name. Delete it first.");
+        client_.call(client::delete_topics({name}));
+      }
+      const auto created = client_.attempt(client::create_topic(topic.wanted));
+      if (!created && created.error().code == protocol::ErrorCode::kTopicAlreadyExists)
+        return storage::unavailable(created.error().to_string());
+      tools::value_of(created);
+      return {};
+    });
+  }
+
+  // The leaders wait until the topic's setting has a source, or is gone.
+  void begin_loading(PlannedTopic& topic) {
+    if (!is_drill_) {
+      take_over(client_, store_, segments_, guard_, topic.stored);
+      if (const std::string unused = publish_segments(client_, segments_, topic.stored); !unused.empty())
+        plan_.problems.push_back(unused +
+                                 "Do not delete the topic, which would delete its objects. Restore a "
+                                 "complete copy of the old store into a new cluster.");
+    }
+    const auto value = topic.setting.source ? std::optional(topic.setting.to_text()) : std::nullopt;
+    repeat_step(client_, [&]() -> storage::StoreResult<void> {
+      const auto done = client_.attempt(change_of(topic, value));
+      if (!done && done.error().code != protocol::ErrorCode::kInvalidConfig)
+        return storage::unavailable(done.error().to_string());
+      topic.stage = done ? Stage::kLoading : Stage::kEnded;
+      return {};
+    });
+  }
+
+  static client::AdminCall<void> change_of(const PlannedTopic& topic, std::optional<std::string> value) {
+    return client::alter_configs({client::ConfigType::kTopic, topic.stored.name},
+                                 {{std::string(controller::kRestoredTopic), std::move(value)}});
+  }
+
+  static bool is_awaited(const PlannedTopic& topic) {
+    return topic.stage == Stage::kLoading || topic.stage == Stage::kEnded;
+  }
+
+  // Waits for as long as the replicas grow.
+  void await_leaders() {
+    constexpr std::int64_t kProgressMs = 2000;
+    std::pair<std::size_t, std::int64_t> last;
+    std::int64_t changed_ms = clock_.monotonic_ms(), printed_ms = changed_ms;
+    for (std::set<TopicPartition> left = look(); !left.empty(); left = look()) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(100));
+      if (clock_.monotonic_ms() - printed_ms < kProgressMs) continue;
+      printed_ms = clock_.monotonic_ms();
+      const std::pair now(left.size(), loaded_bytes(left));
+      if (std::exchange(last, now) != now) {
+        changed_ms = printed_ms;
+        tools::print_line("Waiting for ", now.first, " partitions, whose replicas have ", now.second >> 20,
+                          " MiB so far.");
+      }
+      if (std::chrono::milliseconds(printed_ms - changed_ms) < kRestoreStepTime) continue;
+      for (const TopicPartition& name : left)
+        plan_.problems.push_back(concat("The leader of ", name,
+                                        " does not serve the records. Read its log, check that it uses the "
+                                        "same store, and repeat this."));
+      return;
+    }
+  }
+
+  std::int64_t loaded_bytes(const std::set<TopicPartition>& partitions) {
+    std::int64_t bytes = 0;
+    for (const client::Node& node : client_.nodes().nodes) {
+      const auto found = client::Requester(client_.sender(), broker::kQuestionTime)
+                             .call(client::describe_log_dirs(node.id, partitions));
+      if (!found) continue;
+      for (const client::LogDir& directory : *found)
+        for (const auto& topic : directory.topics)
+          for (const auto& partition : topic.partitions) bytes += partition.partition_size;
+    }
+    return bytes;
+  }
+
+  // Finishes the topics that are served, and returns the partitions that are not.
+  std::set<TopicPartition> look() {
+    std::vector<std::string> names;
+    for (const PlannedTopic& topic : plan_.topics)
+      if (is_awaited(topic)) names.push_back(topic.stored.name);
+    if (names.empty()) return {};
+    client::Leaders leaders;
+    for (const client::Topic& topic : client_.call(client::find_topics(names)))
+      for (const client::Partition& one : topic.partitions)
+        if (one.leader >= 0) leaders[{topic.name, one.index}] = one.leader;
+    const auto ends = client::Requester(client_.sender(), broker::kQuestionTime)
+                          .call(client::list_offsets(leaders, client::kLatest))
+                          .value_or(client::FoundOffsets());
+    std::set<TopicPartition> left;
+    for (PlannedTopic& topic : plan_.topics) {
+      if (!is_awaited(topic)) continue;
+      const std::size_t before = left.size();
+      for (std::int32_t number = 0; PlannedLog & log : topic.logs) {
+        const TopicPartition name{topic.stored.name, number++};
+        const std::int64_t end = ends.contains(name) ? ends.at(name).value_or(-1) : -1;
+        if (end >= log.end) continue;
+        if (end < 0 || topic.stage == Stage::kLoading)
+          left.insert(name);
+        else
+          plan_.problems.push_back(concat(name, " is already served without the offsets ", end, " to ",
+                                          std::exchange(log.end, end) - 1));
+      }
+      if (left.size() == before) try_for_topic(plan_, topic, [&] { finish(topic); });
+    }
+    return left;
+  }
+
+  void finish(PlannedTopic& topic) {
+    if (topic.stage == Stage::kLoading && topic.setting.source) {
+      if (topic.stored.name == plan_.definitions.schemas_topic)
+        skip_schema_ids(client_, store_, plan_.cluster, topic.stored);
+      client_.call(change_of(topic, std::nullopt));
+    }
+    topic.stage = Stage::kServed;
+    tools::print_line("Restored topic ", topic.stored.name, '.',
+                      topic.is_tiered && !is_drill_
+                          ? " Its objects now belong to this cluster, which deletes them with it."
+                          : "");
+  }
+
+  const tools::Options& options_;
+  tools::AdminClient& client_;
+  storage::ObjectStore& store_;
+  RestoreGuard& guard_;
+  RestorePlan& plan_;
+  const bool is_drill_ = options_.has("drill");
+  bool is_old_cluster_gone_ = false;
+  SystemClock clock_;
+  broker::SegmentTopic segments_{client_.sender(), clock_, storage::kOfLostCluster};
+};
 
 int restore_topics(tools::Arguments arguments) {
   const tools::Options options = tools::options_or_help(restore_syntax(), arguments);
@@ -303,43 +408,20 @@ int restore_topics(tools::Arguments arguments) {
   const auto store = store_of(options, *files);
   SystemClock clock;
   RestoreGuard guard(*store, clock);
-  std::optional<tools::AdminClient> client;
-  std::optional<broker::SegmentTopic> segments;
-  if (!options.has("dry-run"))
-    segments.emplace(client.emplace(tools::admin_settings(options)).sender(), clock, storage::kOfLostCluster);
-  const auto& asked = options.values("topic");
-  std::set<std::string> missing(asked.begin(), asked.end()), seen;
-  std::vector<std::string> problems;
   (void)guard.look();  // the later looks report a failure
-  auto topics = restored_value(storage::scan_store(*store, missing));
-  if (client) add_emptied(*client, *store, missing, topics);
-  bool is_whole = true;
-  for (const StoredTopic& topic : topics) try {
-      missing.erase(topic.name);
-      if (!seen.insert(topic.name).second)
-        throw restore_failure("The store has a later topic with this name.");
-      client::NewTopic wanted = topic_to_restore(topic);
-      std::vector<std::int64_t> ends(static_cast<std::size_t>(*wanted.partitions_count));
-      for (std::int32_t number = 0; std::int64_t& end : ends)
-        end = describe_stored(*store, topic, number++, is_whole);
-      if (!client) continue;
-      if (!options.has("force")) restored_value(guard.check(topic, cluster_of(*client)));
-      create_restored(*client, topic, std::move(wanted));
-      take_over(*client, *store, *segments, guard, topic);
-      restore_topic(*client, *segments, topic);
-      repeat_step(*client, [&] { return check_served(*client, topic.name, ends); });
-      tools::print_line("Restored topic ", topic.name,
-                        ". Its objects now belong to this cluster, which deletes them with it.");
-    } catch (const tools::Failure& failure) {
-      problems.push_back(
-          concat("Topic ", topic.name, " with the id ", topic.id, " is not restored. ", failure.message()));
-    }
-  for (const std::string& name : missing)
-    problems.push_back(concat("The store has no segment of topic ", name, '.'));
-  if (topics.empty() && problems.empty())
-    problems.emplace_back("The store has no segments. Check its URL and prefix.");
-  for (const std::string& problem : problems) tools::print_error_line(problem);
-  return problems.empty() && is_whole ? EXIT_SUCCESS : EXIT_FAILURE;
+  const auto& asked = options.values("topic");
+  RestoreChoice choice{{asked.begin(), asked.end()}, options.optional("cluster"), options.has("drill")};
+  std::optional<tools::AdminClient> client;
+  if (!options.has("dry-run"))
+    choice.present = client.emplace(tools::admin_settings(options)).call(client::find_topics(std::nullopt));
+  RestorePlan plan = plan_restore(*store, choice);
+  for (PlannedTopic& topic : plan.topics) try_for_topic(plan, topic, [&] { print_planned(plan, topic); });
+  if (const std::string& schemas = plan.definitions.schemas_topic;
+      !asked.empty() && !choice.topics.contains(schemas) && plan.definitions.topics.contains(schemas))
+    tools::print_line("The schemas are not restored. If these records use them, add --topic ", schemas, '.');
+  if (client) RestoreRun(options, *client, *store, guard, plan).run();
+  for (const std::string& problem : plan.problems) tools::print_error_line(problem);
+  return plan.problems.empty() ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 }  // namespace

@@ -47,7 +47,7 @@ constexpr std::string_view kUsage =
     "check finds damaged files of a stopped node, and changes nothing. Its exit code is 0 without damage,\n"
     "1 with damage, and 2 if it cannot examine the directories.\n"
     "\n"
-    "restore brings tiered topics back from their object store. It has a help of its own.\n";
+    "restore brings a cluster or topics back from an object store. It has a help of its own.\n";
 
 struct Options {
   std::string command;

@@ -374,6 +374,9 @@ void Broker::make_membership() {
 void Broker::publish(const std::shared_ptr<const controller::MetadataImage>& image,
                      const controller::ImageChanges& changes) {
   if (!changes.quotas.empty()) shared_.client_quotas.set(image->quotas());
+  for (const auto& resource : changes.configs)
+    if (const auto restored = controller::RestoredTopic::in(*image->configs(resource)))
+      coordinators_.producer_ids.skip_to(restored->next_producer_id);
   publisher_.publish(image, changes);
   coordinators_.share_partitions.drop_outdated();
   if (tiering_ && !(changes.topics.empty() && changes.configs.empty())) tiering_->metadata_changed();

@@ -109,6 +109,8 @@ Result<void, std::string> Server::join() {
   Result<std::unique_ptr<storage::ObjectStore>, std::string> store;
   if (layers->flag("remote.log.storage.system.enable") && !endpoints_.broker.empty())
     store = open_object_store(broker::object_store_settings(*layers), *machine_.files);
+  else if (layers->integer("barnabas.backup.interval.ms") > 0 && !endpoints_.broker.empty())
+    return unexpected("barnabas.backup.interval.ms needs remote.log.storage.system.enable=true and a store");
   if (!store) return unexpected(std::move(store.error()));
   broker::NodeIdentity identity;
   identity.node_id = static_cast<std::int32_t>(node_id(*layers));

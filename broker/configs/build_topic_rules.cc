@@ -123,7 +123,8 @@ std::shared_ptr<const TopicRules> build_topic_rules(const ConfigLayers& layers, 
   rules->min_insync_replicas = static_cast<std::int32_t>(values.integer("min.insync.replicas"));
   rules->throttled_leaders = build_throttled(values.list("leader.replication.throttled.replicas"));
   rules->throttled_followers = build_throttled(values.list("follower.replication.throttled.replicas"));
-  rules->is_being_restored = own.contains(controller::kRestoredTopic);
+  if (const auto restored = controller::RestoredTopic::in(own))
+    rules->restored_epoch = restored->leader_epoch;
   rules->log = std::make_shared<const storage::LogConfig>(build_log_config(values));
   return rules;
 }

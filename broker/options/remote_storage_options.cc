@@ -12,6 +12,8 @@ using enum OptionUpdate;
 using enum OptionUse;
 
 constexpr Option kRemoteStorageOptions[] = {
+    {"barnabas.backup.interval.ms", kInt, "0", at_least(0), kReadOnly, kActs,
+     "Age at which the object store has all records, ACLs, users and quotas; 0 for no such backup."},
     {"barnabas.remote.access.key.id", kString, std::nullopt, any_value(), kReadOnly, kActs,
      "Access key for S3; without it, the usual sources of AWS are asked."},
     {"barnabas.remote.addressing", kString, std::nullopt, any_value(), kReadOnly, kActs,

@@ -99,6 +99,13 @@ storage::StorageResult<void> append_lowering_epochs(storage::Log& log, std::span
   return {};
 }
 
+bool may_lack_stored_records(const storage::Log& log, const TopicRules& rules) {
+  if (log.remote_tier() == nullptr) return false;
+  const std::int32_t latest = log.leader_epochs().latest();
+  if (rules.restored_epoch > 0) return latest < rules.restored_epoch;
+  return rules.log->is_tiered && latest < 0 && log.log_start_offset() == log.log_end_offset();
+}
+
 }  // namespace
 
 Partition::Partition(TopicPartition name, Uuid topic_id, std::int32_t broker_id,
@@ -150,9 +157,7 @@ void Partition::apply(const controller::PartitionImage& image) {
     if (leader_epoch_ < 0 && (image.leader_epoch == 0 || !rules()->log->is_tiered))
       log_->tiering().mark_original();
     if (is_new_epoch || !leads)
-      awaits_remote_part_ = leads && image.leader_epoch > 0 && rules()->log->is_tiered &&
-                            log_->remote_tier() != nullptr && log_->leader_epochs().latest() < 0 &&
-                            log_->log_start_offset() == log_->log_end_offset();
+      awaits_remote_part_ = leads && image.leader_epoch > 0 && may_lack_stored_records(*log_, *rules());
     if (leads) {
       // An error can be ignored: it is an I/O error that took the directory offline, so later appends fail.
       if (is_new_epoch && !awaits_remote_part_) (void)log_->assign_epoch(image.leader_epoch);
@@ -540,8 +545,10 @@ storage::StorageResult<void> Partition::lead_after(std::int32_t leader_epoch,
   {
     const ExclusiveLock role(role_);
     if (!leading_ || leader_epoch != leader_epoch_ || !awaits_remote_part_) return {};
-    if (past)
-      if (auto done = storage::lead_after(*log_, *past, leader_epoch); !done) return done;
+    if (auto done = past ? storage::lead_after(*log_, *past, leader_epoch)
+                         : storage::abort_open_transactions(*log_, leader_epoch);
+        !done)
+      return done;
     if (auto done = log_->assign_epoch(leader_epoch); !done) return done;
     log_->tiering().mark_original();
     awaits_remote_part_ = false;
@@ -549,6 +556,13 @@ storage::StorageResult<void> Partition::lead_after(std::int32_t leader_epoch,
   advance();
   wake_all();
   return {};
+}
+
+storage::StorageResult<void> Partition::while_awaiting(std::int32_t leader_epoch,
+                                                       FunctionRef<storage::StorageResult<void>()> change) {
+  const SharedLock role(role_);
+  if (leading_ && leader_epoch == leader_epoch_ && awaits_remote_part_) return change();
+  return storage::fail(storage::StorageErrorCode::kClosed, concat("The leader of ", name_, " has changed"));
 }
 
 bool Partition::lacks_in_sync() const {

@@ -13,6 +13,7 @@
 #include "broker/partition/data_watch.h"
 #include "broker/partition/topic_rules.h"
 #include "broker/partition/watermark.h"
+#include "common/function_ref.h"
 #include "common/mutex.h"
 #include "common/result.h"
 #include "common/scheduler.h"
@@ -168,6 +169,9 @@ class Partition {
   bool awaits_remote_part() const { return awaits_remote_part_.load(std::memory_order_acquire); }
   storage::StorageResult<void> lead_after(std::int32_t leader_epoch,
                                           const std::optional<storage::RemotePrefix>& past);
+  // Runs a change of the log, or fails if the replica no longer awaits its remote part in this epoch.
+  storage::StorageResult<void> while_awaiting(std::int32_t leader_epoch,
+                                              FunctionRef<storage::StorageResult<void>()> change);
 
   // --- on a follower ---
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/tiering/backup_documents.h"
 #include "broker/tiering/confirmed_copies.h"
 #include "broker/tiering/leader_questions.h"
 #include "client/admin/cluster.h"
@@ -9,18 +10,6 @@
 
 namespace barnabas::broker {
 namespace {
-
-// No object is deleted by old metadata: this waits for all that the controller has committed by now.
-storage::StoreResult<void> await_newest_image(TieringParts& parts) {
-  client::Requester requester(parts.sender, kQuestionTime);
-  const auto quorum = requester.call(client::describe_quorum());
-  if (!quorum) return storage::unavailable(concat("Cannot ask the controller: ", quorum.error().to_string()));
-  const std::int64_t committed = quorum->topics.front().partitions.front().high_watermark;
-  while (committed <= 0 || parts.applied_offset() < committed - 1)
-    if (committed <= 0 || !parts.is_running || !requester.pause())
-      return storage::unavailable("This broker's metadata is behind the controller's");
-  return {};
-}
 
 // Returns the number of failures in a row. The wait for the claim is repeated like one, but is not reported.
 int note_change(TieringParts& parts, const storage::RemotePartition& name, StoreWork work,
@@ -48,6 +37,17 @@ storage::StoreResult<bool> delete_some_with_topic(TieringParts& parts, const sto
 }
 
 }  // namespace
+
+storage::StoreResult<void> await_newest_image(TieringParts& parts) {
+  client::Requester requester(parts.sender, kQuestionTime);
+  const auto quorum = requester.call(client::describe_quorum());
+  if (!quorum) return storage::unavailable(concat("Cannot ask the controller: ", quorum.error().to_string()));
+  const std::int64_t committed = quorum->topics.front().partitions.front().high_watermark;
+  while (committed <= 0 || parts.applied_offset() < committed - 1)
+    if (committed <= 0 || !parts.is_running || !requester.pause())
+      return storage::unavailable("This broker's metadata is behind the controller's");
+  return {};
+}
 
 TaskOutcome delete_with_topic(TieringParts& parts, const storage::RemotePartition& name, bool is_final) {
   const auto deleted = delete_some_with_topic(parts, name, is_final);
@@ -135,12 +135,7 @@ storage::StoreResult<void> LeaderTasks::store_state() {
   if (!topic || !parts_.segments.has_events(name_)) return {};
   has_removed_state_ = false;
   const storage::Log& log = partition_->log();
-  auto configs = *image->configs({controller::ConfigResourceType::kTopic, topic->name});
-  // The defaults of a new cluster could delete the restored records.
-  const auto effective = log.config();
-  configs["cleanup.policy"] = effective->cleanup_delete ? "delete" : "";
-  configs["retention.ms"] = concat(std::max<std::int64_t>(effective->retention_ms, -1));
-  configs["retention.bytes"] = concat(effective->retention_bytes);
+  auto configs = configs_for_restore(*image, *parts_.shared.configs.layers(), topic->name);
   auto done = uploader_.store_state({topic->partition_count(), partition_->leadership().replica_count,
                                      std::move(configs), log.log_start_offset(), log.high_watermark(),
                                      std::max(log.tiering().copied_end(), log.local_start_offset())});

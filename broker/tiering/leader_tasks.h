@@ -43,6 +43,9 @@ class LeaderTasks {
   bool has_removed_state_ = false;
 };
 
+// No object is deleted by old metadata: this waits for all that the controller has committed by now.
+storage::StoreResult<void> await_newest_image(TieringParts& parts);
+
 // Deletes some objects of a partition whose topic is not in the metadata. Until `is_final`, the partition
 // stays known, because late uploads may arrive. Blocks.
 TaskOutcome delete_with_topic(TieringParts& parts, const storage::RemotePartition& name, bool is_final);

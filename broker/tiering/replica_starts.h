@@ -1,7 +1,8 @@
-// Lets the log of a replica begin after records that only the object store has. Both functions block.
+// Lets the log of a replica begin after records that only the object store has. The functions block.
 #pragma once
 
 #include "broker/tiering/tiering_parts.h"
+#include "controller/managers/tiered_topics.h"
 
 namespace barnabas::broker {
 
@@ -11,6 +12,11 @@ storage::StoreResult<void> start_follower(TieringParts& parts, Partition& partit
 
 // For a leader that awaits its remote part.
 storage::StoreResult<void> start_leader(TieringParts& parts, Partition& partition, std::int32_t leader_epoch);
+
+// The same during a restore from a backup.
+storage::StoreResult<void> restore_leader(TieringParts& parts, Partition& partition,
+                                          std::int32_t leader_epoch,
+                                          const controller::RestoredTopic::Source& source);
 
 // Publishes the segments that the store has and the metadata lacks.
 storage::StoreResult<void> adopt_stored(TieringParts& parts, const storage::RemotePartition& name);

@@ -15,8 +15,8 @@
 
 namespace barnabas::broker {
 
-// Nodes send these numbers to each other.
-enum class StoreWork : std::uint8_t { kCopy, kRead, kDelete, kStart };
+// Nodes send these numbers to each other. StoreHealth does not count the last one.
+enum class StoreWork : std::uint8_t { kCopy, kRead, kDelete, kStart, kBackup };
 
 struct StoreProblem {
   TopicPartition partition;

@@ -33,7 +33,8 @@ void StoreHeartbeat::beat() {
   if (now.cluster.is_zero()) now.cluster = written_.cluster;
   for (const auto& partition : parts_.partitions.all())
     if (partition->rules()->log->is_tiered) now.topics.insert(partition->topic_id());
-  if (now.cluster.is_zero() || (now.topics.empty() && written_.topics.empty())) return;
+  if (now.cluster.is_zero()) return;
+  now.topics.insert(now.cluster);  // stands for the backup
   if (now.topics != written_.topics || parts_.clock.monotonic_ms() >= due_ms_) {
     due_ms_ = parts_.clock.monotonic_ms() + now.interval_ms;
     const auto takeover = parts_.claim.check_write();

@@ -20,6 +20,13 @@ constexpr std::chrono::milliseconds kRoundAfterChange(100);
 // The metadata topic is briefly unavailable after its creation, and after a change of its leaders.
 constexpr int kQuietRounds = 3;
 
+// A restore starts all partitions at once.
+std::size_t start_threads(const TieringParts& parts) {
+  constexpr std::string_view kKey = "remote.log.manager.follower.thread.pool.size";
+  return std::max(parts.threads(kKey),
+                  parts.shared.configs.layers()->is_set(kKey) ? 1 : BackupShare::threads());
+}
+
 std::size_t upload_threads(const TieringParts& parts) {
   constexpr std::string_view kKey = "remote.log.manager.copier.thread.pool.size";
   if (parts.shared.configs.layers()->is_set(kKey)) return parts.threads(kKey);
@@ -34,18 +41,20 @@ TieredStorage::TieredStorage(SharedParts& shared, const PartitionManager& partit
       creator_(creator),
       copy_quota_(parts_.clock, quota_samples(*shared.configs.layers(), "remote.log.manager.copy")),
       copiers_(work::kRemoteCopies.with_threads(upload_threads(parts_))),
-      starters_(
-          work::kRemoteStarts.with_threads(parts_.threads("remote.log.manager.follower.thread.pool.size"))) {}
+      starters_(work::kRemoteStarts.with_threads(start_threads(parts_))) {}
 
 void TieredStorage::start(std::function<std::int64_t()> broker_epoch,
                           std::function<std::int64_t()> applied_offset) {
   parts_.broker_epoch = std::move(broker_epoch);
   parts_.applied_offset = std::move(applied_offset);
-  metrics_ = parts_.shared.environment.metrics.collect(
-      [this](MetricsWriter& writer) { parts_.health.write(writer); });
+  metrics_ = parts_.shared.environment.metrics.collect([this](MetricsWriter& writer) {
+    parts_.health.write(writer);
+    backup_.write(writer);
+  });
   parts_.is_running = true;
   rounds_.within({});
   heartbeat_.update_within({});
+  backup_.start();
 }
 
 void TieredStorage::stop() {
@@ -53,11 +62,18 @@ void TieredStorage::stop() {
   metrics_ = {};
   parts_.store.cancel();
   rounds_.stop();
+  backup_.stop();
   heartbeat_.stop();
   copiers_.stop();
   starters_.stop();
   reads_.stop();
   leaders_.clear();
+}
+
+std::vector<StoreProblem> TieredStorage::problems() {
+  std::vector<StoreProblem> found = parts_.health.problems();
+  if (auto late = backup_.problem()) found.push_back(std::move(*late));
+  return found;
 }
 
 void TieredStorage::metadata_changed() {
@@ -79,15 +95,21 @@ void TieredStorage::round() {
   const auto sources = parts_.segments.catch_up_all();
   std::erase_if(leaders_, [](const auto& entry) { return !entry.second->is_current(); });
   const bool has_topic = parts_.shared.metadata.get()->topic(kRemoteLogMetadataTopic) != nullptr;
-  bool has_failed = false;
+  bool has_failed = !has_topic && parts_.has_content();
   for (const auto& partition : parts_.partitions.all()) {
     if (!parts_.is_running) return;
     const storage::RemotePartition name = remote_name(partition->log());
     const bool is_tiered = partition->rules()->log->is_tiered;
-    // A failure takes the directory offline.
-    if (partition->awaits_remote_part() &&
-        (!is_tiered || (!has_topic && partition->log().tiering().is_original())))
-      (void)partition->lead_after(partition->leader_epoch(), std::nullopt);
+    if (partition->awaits_remote_part()) {
+      const storage::Log& log = partition->log();
+      const bool is_restored = log.size_bytes() > 0 && log.leader_epochs().latest() >= 0;
+      if (partition->rules()->restored_epoch > 0) {
+        if (!is_tiered) begin_leading(partition);
+      } else if (!is_tiered || is_restored || (!has_topic && log.tiering().is_original())) {
+        // A failure takes the directory offline.
+        (void)partition->lead_after(partition->leader_epoch(), std::nullopt);
+      }
+    }
     if (!is_tiered) partition->log().tiering().drop_unwanted_remote_part();
     if (!is_tiered && !parts_.segments.has_events(name)) continue;
     const SegmentTopic::Done read = sources ? (*sources)[static_cast<std::size_t>(event_partition(
@@ -118,15 +140,7 @@ void TieredStorage::tend(const std::shared_ptr<Partition>& partition) {
       return TaskOutcome();
     });
   }
-  if (partition->awaits_remote_part()) {
-    if (partition->rules()->is_being_restored) return;
-    return begin(starters_, name, [this, partition, epoch = partition->leader_epoch()] {
-      const int failures =
-          parts_.health.note(partition->name(), StoreWork::kStart, start_leader(parts_, *partition, epoch));
-      if (failures == 0) metadata_changed();
-      return TaskOutcome{false, failures};
-    });
-  }
+  if (partition->awaits_remote_part()) return begin_leading(partition);
   auto& tasks = leaders_[name];
   if (!tasks) tasks = std::make_shared<LeaderTasks>(parts_, copy_quota_, copiers_, partition);
   if (log.config()->is_tiered) {
@@ -139,6 +153,21 @@ void TieredStorage::tend(const std::shared_ptr<Partition>& partition) {
       parts_.health.note(name.name, StoreWork::kRead, whole);
   }
   begin(copiers_, name, [tasks] { return tasks->step(); });
+}
+
+void TieredStorage::begin_leading(const std::shared_ptr<Partition>& partition) {
+  const auto restored = controller::RestoredTopic::in(*parts_.shared.metadata.get()->configs(
+      {controller::ConfigResourceType::kTopic, partition->name().topic}));
+  const auto source = restored && restored->id == partition->topic_id() ? restored->source : std::nullopt;
+  if (partition->rules()->restored_epoch > 0 && !source) return;
+  begin(starters_, remote_name(partition->log()),
+        [this, partition, source, epoch = partition->leader_epoch()] {
+          const int failures = parts_.health.note(partition->name(), StoreWork::kStart,
+                                                  source ? restore_leader(parts_, *partition, epoch, *source)
+                                                         : start_leader(parts_, *partition, epoch));
+          if (failures == 0) metadata_changed();
+          return TaskOutcome{false, failures};
+        });
 }
 
 void TieredStorage::apply_retention(Partition& partition) {

@@ -7,6 +7,7 @@
 #include <set>
 #include <vector>
 
+#include "broker/tiering/cluster_backup.h"
 #include "broker/tiering/leader_tasks.h"
 #include "broker/tiering/remote_reads.h"
 #include "broker/tiering/store_heartbeat.h"
@@ -28,7 +29,7 @@ class TieredStorage {
   void stop();
 
   storage::RemoteTier& reads() { return reads_; }
-  std::vector<StoreProblem> problems() { return parts_.health.problems(); }
+  std::vector<StoreProblem> problems();
   // Call it after a change of topics, leaders or settings.
   void metadata_changed();
   // Moves the start of a tiered log that this broker leads. With old metadata, it moves less far.
@@ -44,6 +45,7 @@ class TieredStorage {
   // A round reads the metadata and applies retention. It never waits for the store.
   void round();
   void tend(const std::shared_ptr<Partition>& partition);
+  void begin_leading(const std::shared_ptr<Partition>& partition);
   void sweep_deleted_topics(const std::vector<SegmentTopic::Done>& sources);
   // Runs steps until they are done, unless others of this partition still run.
   void begin(WorkQueue& pool, const storage::RemotePartition& name, Step step);
@@ -54,6 +56,7 @@ class TieredStorage {
   TopicCreator& creator_;
   RemoteReads reads_{parts_};
   StoreHeartbeat heartbeat_{parts_, [this] { rounds_.within({}); }};
+  ClusterBackup backup_{parts_};
   ReplicationQuota copy_quota_;
   Leaders leaders_;  // these three belong to the rounds
   std::map<storage::RemotePartition, std::int64_t> deleted_since_ms_;

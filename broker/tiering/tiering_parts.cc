@@ -35,6 +35,15 @@ Uuid boot_of_kernel(storage::FileSystem& files) {
 
 }  // namespace
 
+bool TieringParts::has_content() const {
+  const std::string schemas = shared.configs.layers()->text("barnabas.registry.topic");
+  return std::ranges::any_of(partitions.all(), [&schemas](const auto& one) {
+    return !is_internal_topic(one->name().topic) &&
+           (one->name().topic != schemas || one->log().log_end_offset() > 0 ||
+            one->rules()->restored_epoch > 0);
+  });
+}
+
 storage::StoreClaim::Claimant TieringParts::claimant() const {
   storage::Heartbeat heartbeat{.cluster = cluster(),
                                .broker = shared.identity.node_id,

@@ -28,6 +28,8 @@ struct TieringParts {
     const auto topic = shared.metadata.get()->topic(kRemoteLogMetadataTopic);
     return topic ? topic->id : Uuid();
   }
+  // Whether this broker has anything to back up. A registry creates its topic in an unused cluster, too.
+  bool has_content() const;
   // This broker, as the store's heartbeats describe it. Blocks.
   storage::StoreClaim::Claimant claimant() const;
   // By the last look at the store. Nullopt before the first one.

@@ -21,9 +21,16 @@ ApiError check_name(const std::string& user, std::int8_t mechanism) {
   return {};
 }
 
+// A backup has no salted passwords. So a restore negates the iterations, and sends the stored key and the
+// server key in that field. Kafka refuses such a request.
+bool has_restored_keys(const ScramUpsertion& upsertion) {
+  return upsertion.iterations <= -kMinIterations && upsertion.iterations >= -kMaxIterations &&
+         upsertion.salted_password.size() == (upsertion.mechanism == kScramSha256 ? 64u : 128u);
+}
+
 ApiError check(const ScramUpsertion& upsertion) {
   if (ApiError error = check_name(upsertion.user, upsertion.mechanism); !error.ok()) return error;
-  if (upsertion.iterations < kMinIterations) {
+  if (upsertion.iterations < kMinIterations && !has_restored_keys(upsertion)) {
     return {ErrorCode::kUnacceptableCredential, "Too few iterations"};
   }
   if (upsertion.iterations > kMaxIterations) {
@@ -79,6 +86,13 @@ protocol::UserScramCredentialRecord credential_record(const ScramUpsertion& upse
   record.name = upsertion.user;
   record.mechanism = upsertion.mechanism;
   record.salt = upsertion.salt;
+  if (has_restored_keys(upsertion)) {
+    const Buffer& keys = upsertion.salted_password;
+    record.stored_key.assign(keys.begin(), keys.begin() + std::ssize(keys) / 2);
+    record.server_key.assign(keys.begin() + std::ssize(keys) / 2, keys.end());
+    record.iterations = -upsertion.iterations;
+    return record;
+  }
   record.stored_key = (shorter ? sha256 : sha512)(keyed(upsertion.salted_password, as_bytes("Client Key")));
   record.server_key = keyed(upsertion.salted_password, as_bytes("Server Key"));
   record.iterations = upsertion.iterations;

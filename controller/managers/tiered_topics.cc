@@ -7,6 +7,8 @@ namespace barnabas::controller {
 namespace {
 
 constexpr std::int32_t kMaxRestoredEpoch = 1'000'000'000;
+// Whoever may create a topic can skip the ids up to this one. Nearly all remain.
+constexpr std::int64_t kMaxRestoredProducerId = std::int64_t{1} << 48;
 
 bool is_switched_on(const ConfigMap& configs, std::string_view key) {
   const auto found = configs.find(key);
@@ -19,18 +21,34 @@ bool is_tiered(const ConfigMap& configs) {
   return is_switched_on(configs, "remote.storage.enable");
 }
 
-ApiResult<std::optional<RestoredTopic>> restored_topic(const MetadataImage& image, const ConfigMap& configs) {
+std::optional<RestoredTopic> RestoredTopic::in(const ConfigMap& configs) {
   const auto found = configs.find(kRestoredTopic);
   if (found == configs.end()) return std::nullopt;
-  const std::vector<std::string> parts = split(found->second, ':');
-  const auto id = parts.size() == 2 ? Uuid::parse(parts[0]) : std::nullopt;
-  const std::int32_t epoch = id ? parse_number<std::int32_t>(parts[1]).value_or(0) : 0;
-  if (epoch < 1 || epoch > kMaxRestoredEpoch || *id <= Uuid::reserved(UINT8_MAX) || image.topic(*id) ||
-      !is_tiered(configs))
+  std::vector<std::string> parts = split(found->second, ':');
+  parts.resize(5);
+  const auto id_at = [&parts](std::size_t i) { return Uuid::parse(parts[i]).value_or(Uuid()); };
+  RestoredTopic topic{id_at(0), parse_number<std::int32_t>(parts[1]).value_or(0),
+                      parse_number<std::int64_t>(parts[2]).value_or(0)};
+  if (!parts[3].empty()) topic.source = Source{id_at(3), id_at(4)};
+  if (topic.to_text() != found->second || topic.id <= Uuid::reserved(UINT8_MAX) || topic.leader_epoch < 1 ||
+      topic.leader_epoch > kMaxRestoredEpoch || topic.next_producer_id > kMaxRestoredProducerId)
+    return std::nullopt;
+  return topic;
+}
+
+std::string RestoredTopic::to_text() const {
+  return concat(id, ':', leader_epoch, next_producer_id > 0 ? concat(':', next_producer_id) : "",
+                source ? concat(':', source->cluster, ':', source->topic_id) : "");
+}
+
+ApiResult<std::optional<RestoredTopic>> restored_topic(const MetadataImage& image, const ConfigMap& configs) {
+  if (!configs.contains(kRestoredTopic)) return std::nullopt;
+  const auto topic = RestoredTopic::in(configs);
+  if (!topic || image.topic(topic->id) || (!is_tiered(configs) && topic->next_producer_id == 0))
     return unexpected(
         ApiError(protocol::ErrorCode::kInvalidConfig,
                  concat(kRestoredTopic, " needs a tiered topic, an unused topic id and a leader epoch.")));
-  return RestoredTopic{*id, epoch};
+  return topic;
 }
 
 ApiError check_tiering_change(const ConfigMap& before, const ConfigMap& after) {

@@ -10,13 +10,24 @@
 
 namespace barnabas::controller {
 
-// A setting of a topic, with the value "ID:EPOCH", while `barnabas storage restore` brings it back. The topic
-// needs the id that its objects have, and leader epochs above those of its records.
+// A setting of a topic, with the value "ID:EPOCH[:PRODUCER[:CLUSTER:TOPIC]]", while `barnabas storage
+// restore` brings it back. The topic needs the id that its objects have, and leader epochs above those of its
+// records.
 inline constexpr std::string_view kRestoredTopic = "barnabas.remote.restore";
 
 struct RestoredTopic {
+  struct Source {
+    Uuid cluster;   // that has written the backup
+    Uuid topic_id;  // in a drill, it differs from the new one
+  };
   Uuid id;
   std::int32_t leader_epoch = 0;
+  std::int64_t next_producer_id = 0;  // the records may have all lower ones; 0 without a backup
+  std::optional<Source> source = {};  // The leaders wait for it, or for the end of the setting.
+
+  // Nullopt if the setting is missing or invalid.
+  static std::optional<RestoredTopic> in(const ConfigMap& configs);
+  std::string to_text() const;
 };
 // Nullopt for the settings of an ordinary new topic.
 ApiResult<std::optional<RestoredTopic>> restored_topic(const MetadataImage& image, const ConfigMap& configs);

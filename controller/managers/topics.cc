@@ -281,6 +281,13 @@ Decision<std::vector<CreatedTopic>> TopicManager::create(const MetadataImage& im
       for (PartitionImage& partition : plan.partitions) partition.leader_epoch = (*restored)->leader_epoch;
     if (command.validate_only) continue;
     write_topic(image, topic, created, plan, decision.records);
+    if (*restored && (*restored)->next_producer_id > image.next_producer_id()) {
+      protocol::ProducerIdsRecord skipped;
+      skipped.broker_id = -1;  // as in a snapshot
+      skipped.broker_epoch = -1;
+      skipped.next_producer_id = (*restored)->next_producer_id;
+      decision.records.emplace_back(std::move(skipped));
+    }
   }
   return decision;
 }

@@ -220,6 +220,21 @@ TEST_F(SecurityManagers, WrongCredentialsAreRefused) {
   EXPECT_TRUE(image->scram_credentials().empty());
 }
 
+TEST_F(SecurityManagers, NegativeIterationsNeedBothKeysOfARestore) {
+  ScramUpsertion user = upsert("ann", kScramSha256, -4096).upsertions.at(0);
+  user.salted_password = Buffer(32, 1);
+  AlterScramCommand command;
+  command.upsertions = {user};
+  EXPECT_TRUE(scram.alter(*image, command).records.empty());
+  user.salted_password.resize(64, 2);
+  command.upsertions = {user};
+  EXPECT_EQ(scram.alter(*image, command).records.size(), 1u);
+  const auto record = credential_record(user);
+  EXPECT_EQ(record.stored_key, Buffer(32, 1));
+  EXPECT_EQ(record.server_key, Buffer(32, 2));
+  EXPECT_EQ(record.iterations, 4096);
+}
+
 TEST_F(SecurityManagers, RejectsDuplicateUsers) {
   AlterScramCommand command = upsert("ann");
   command.upsertions.push_back(upsert("ann", kScramSha512).upsertions.front());

@@ -1,5 +1,6 @@
 #include "coordinators/transactions/producer_ids.h"
 
+#include <algorithm>
 #include <vector>
 
 namespace barnabas {
@@ -17,6 +18,11 @@ void ProducerIds::take(Taken taken) {
   const bool asked = std::exchange(asked_, true);
   lock.unlock();
   if (!asked) allocate_([this](BlockResult block) { arrived(block); });
+}
+
+void ProducerIds::skip_to(std::int64_t id) {
+  const MutexLock lock(mutex_);
+  next_ = std::clamp(id, next_, end_);
 }
 
 void ProducerIds::arrived(BlockResult block) {

@@ -28,6 +28,8 @@ class ProducerIds {
   // Passes a new, unique producer id to `taken`. If no block can be allocated, `taken` gets
   // COORDINATOR_LOAD_IN_PROGRESS, which producers retry.
   void take(Taken taken);
+  // Gives up the ids of the current block that restored records may have.
+  void skip_to(std::int64_t id);
 
  private:
   void arrived(BlockResult block);

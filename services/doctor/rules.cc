@@ -243,6 +243,15 @@ std::vector<Finding> failing_store(std::span<const cluster::StoreProblem> proble
   for (const cluster::StoreProblem& problem : problems)
     if (problem.work <= Work::kStart) alike[{problem.broker_id, problem.work}].push_back(&problem);
   std::vector<Finding> findings;
+  for (const cluster::StoreProblem& problem : problems)
+    if (problem.work == Work::kBackup)
+      findings.push_back(
+          {.check = "late-backup",
+           .summary = concat("The backup of broker ", problem.broker_id, " is overdue."),
+           .evidence = problem.cause,
+           .cure = "Check the store, and that all brokers have the same barnabas.backup.interval.ms. "
+                   "The broker tries again by itself.",
+           .broker_id = problem.broker_id});
   for (const auto& entry : alike) {
     const cluster::StoreProblem& first = *entry.second.front();
     std::int64_t bytes = 0;

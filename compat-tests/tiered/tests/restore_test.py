@@ -37,6 +37,15 @@ def test_a_restored_topic_is_read_written_and_deleted(start, bucket, tmp_path, l
     log.wait_gone()
 
 
+def test_segments_are_restored_without_a_backup(start, bucket):
+    """Version 0.2.0 writes none."""
+    replace_cluster(start, "one", log := start().create().write(22))
+    for key in bucket.objects("barnabas-backups/"):
+        bucket.remove(key)
+    restore(log)
+    log.check()
+
+
 def test_a_restored_topic_is_restored_again(start):
     log = start().create()
     for _ in range(2):

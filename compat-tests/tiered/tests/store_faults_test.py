@@ -162,8 +162,8 @@ def test_a_folder_goes_away_and_comes_back(start, tmp_path):
     (tmp_path / "away").rename(folder.root)
     log.offloaded().check()
     log.delete()
-    wait("the folder has only its identity",
-         lambda: [file.name[:15] for file in folder.root.iterdir()] == ["barnabas-store-"])
+    wait("the folder has nothing of the topic",
+         lambda: all(file.name.startswith("barnabas-") for file in folder.root.iterdir()))
 
 
 @pytest.mark.parametrize("what", ["missing", "short", "another segment"])

@@ -30,7 +30,7 @@ struct ObservedPartition {
 
 // Work with the object store that fails repeatedly on a broker.
 struct StoreProblem {
-  enum class Work : std::uint8_t { kCopy, kRead, kDelete, kStart };  // as broker::StoreWork
+  enum class Work : std::uint8_t { kCopy, kRead, kDelete, kStart, kBackup };  // as broker::StoreWork
   std::int32_t broker_id = -1;
   TopicPartition partition;
   Work work = Work::kCopy;

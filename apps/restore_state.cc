@@ -1,0 +1,149 @@
+#include "apps/restore_state.h"
+
+#include <algorithm>
+
+#include "client/admin/acls.h"
+#include "client/admin/configs.h"
+#include "client/admin/first_error.h"
+#include "client/admin/group_offsets.h"
+#include "client/admin/users.h"
+#include "protocol/messages/alter_user_scram_credentials_request.h"
+#include "protocol/messages/alter_user_scram_credentials_response.h"
+#include "records/batch_builder.h"
+#include "services/registry/state.h"
+#include "services/registry/topic.h"
+#include "storage/remote/backup_pieces.h"
+#include "tools/framework/print.h"
+
+namespace barnabas::apps {
+namespace {
+
+constexpr std::int32_t kSchemaIdMargin = 1000;
+
+// See has_restored_keys() in controller/managers/scram.cc.
+client::AdminCall<void> add_restored_user(const controller::ScramKey& key, const broker::BackedUpUser& user) {
+  protocol::AlterUserScramCredentialsRequest request;
+  auto& added = request.upsertions.emplace_back();
+  added.name = key.first;
+  added.mechanism = key.second;
+  added.iterations = -user.iterations;
+  added.salt = user.salt;
+  added.salted_password = user.stored_key;
+  added.salted_password.insert(added.salted_password.end(), user.server_key.begin(), user.server_key.end());
+  return client::admin_call<protocol::AlterUserScramCredentialsResponse>(
+      "alterUserScramCredentials", client::kController, std::move(request),
+      [](const auto& response) { return client::first_error_in(response.results); });
+}
+
+void restore_group(tools::AdminClient& client, const std::string& group,
+                   const broker::BackedUpCommits::mapped_type& commits,
+                   const std::map<Uuid, const PlannedTopic*>& served) {
+  const client::Coordinator coordinator{group};
+  std::optional<client::CommittedOffsets> present;
+  client::CommittedOffsets wanted;
+  for (const auto& [partition, commit] : commits) {
+    const auto topic = served.find(partition.first);
+    const auto number = static_cast<std::size_t>(partition.second);
+    if (topic == served.end() || number >= topic->second->logs.size()) continue;
+    const TopicPartition name{topic->second->stored.name, partition.second};
+    const PlannedLog& log = topic->second->logs[number];
+    const std::int64_t offset = std::min(std::max(commit.first, log.start), log.end);
+    if (!present) present = client.call(client::fetch_offsets(coordinator));
+    if (const auto own = present->find(name); own != present->end()) {
+      if (own->second.offset != offset)
+        tools::print_line(name, ": group ", group, " keeps its new commit ", own->second.offset,
+                          " instead of ", offset);
+      continue;
+    }
+    if (offset != commit.first)
+      tools::print_line(name, ": group ", group, " continues at offset ", offset, " instead of ",
+                        commit.first);
+    wanted[name] = {offset, -1, commit.second};
+  }
+  if (wanted.empty()) return;
+  client.call(client::commit_offsets(coordinator, wanted));
+  tools::print_line("Restored the commits of group ", group, '.');
+}
+
+}  // namespace
+
+void restore_commits(tools::AdminClient& client, RestorePlan& plan) {
+  std::map<Uuid, const PlannedTopic*> served;
+  for (const PlannedTopic& topic : plan.topics)
+    if (topic.stage == PlannedTopic::Stage::kServed) served[topic.stored.id] = &topic;
+  for (const auto& [group, commits] : plan.commits) try {
+      restore_group(client, group, commits, served);
+    } catch (const tools::Failure& failure) {
+      plan.problems.push_back(concat("The commits of group ", group,
+                                     " are not restored. If it has members, stop them and repeat this. ",
+                                     failure.message()));
+    }
+}
+
+void restore_group_configs(tools::AdminClient& client, const broker::BackupDefinitions& definitions) {
+  for (const auto& [group, configs] : definitions.group_configs) {
+    std::vector<client::ConfigChange> changes;
+    changes.reserve(configs.size());
+    for (const auto& [key, value] : configs) changes.push_back({key, value});
+    client.call(client::alter_configs({client::ConfigType::kGroup, group}, changes));
+  }
+}
+
+void restore_access(tools::AdminClient& client, const broker::BackupDefinitions& definitions) {
+  constexpr std::size_t kAclsAtOnce = 5000;
+  if (definitions.users.empty() && definitions.quotas.empty() && definitions.acls.empty()) return;
+  const auto present = client.call(client::describe_users());
+  for (const auto& [key, user] : definitions.users) {
+    const auto own = std::ranges::find(present, key.first, &client::ScramUser::name);
+    if (own == present.end() ||
+        !own->iterations.contains(key.second == 1 ? "SCRAM-SHA-256" : "SCRAM-SHA-512"))
+      client.call(add_restored_user(key, user));
+  }
+  for (const auto& [entity, values] : definitions.quotas)
+    client.call(client::alter_quotas(entity, client::QuotaChanges(values.begin(), values.end())));
+  // Last, because they may take rights from this command.
+  std::vector<client::AclEntry> acls;
+  for (const auto& entry : definitions.acls) {
+    acls.push_back(entry.second);
+    if (acls.size() == kAclsAtOnce) client.call(client::create_acls(std::exchange(acls, {})));
+  }
+  if (!acls.empty()) client.call(client::create_acls(acls));
+  tools::print_line("Restored users, quotas and ACLs.");
+}
+
+void skip_schema_ids(tools::AdminClient& client, storage::ObjectStore& store, const Uuid& cluster,
+                     const storage::StoredTopic& schemas) {
+  const std::string folder = storage::backup_folder(cluster, {schemas.id, {schemas.name, 0}});
+  const auto backup = restored_value(storage::read_backup<storage::BackedUpLog>(store, folder))
+                          .value_or(storage::BackedUpLog());
+  registry::State state;
+  const registry::Record first = registry::State::id_mark(serde::context_of(""), 1);
+  state.apply(first.key, first.value, 0, 0);  // The default context may have no schema yet.
+  client::Position position;
+  for (const storage::BackupPiece& piece : backup.pieces) {
+    const Buffer bytes = restored_value(storage::read_piece(store, folder, piece));
+    tools::value_of(
+        client::read_fetched({schemas.name, 0}, bytes, {}, position, [&](const client::ReceivedRecord& one) {
+          if (one.record->key && one.record->value)
+            state.apply(as_text(*one.record->key), as_text(*one.record->value), one.offset, one.timestamp);
+          return true;
+        }));
+  }
+  records::BatchBuilder marks;
+  for (const auto& [name, context] : state.contexts()) {
+    const registry::Record mark = registry::State::id_mark(
+        name, std::min(context.highest_id, INT32_MAX - kSchemaIdMargin) + kSchemaIdMargin);
+    marks.add(SystemClock().wall_ms(), as_bytes(mark.key), as_bytes(mark.value.value_or("")));
+  }
+  registry::Options options;
+  options.topic = schemas.name;
+  const registry::Topic topic(client.sender(), options);
+  const SharedBytes batch = SharedBytes::own(marks.build());
+  for (client::Requester time(client.sender(), std::chrono::seconds(30));;) {
+    const auto place = topic.find();
+    const auto done = place ? topic.append(*place, batch) : unexpected(place.error());
+    if (done || !time.pause()) return tools::value_of(done);
+  }
+}
+
+}  // namespace barnabas::apps

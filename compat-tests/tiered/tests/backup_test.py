@@ -1,0 +1,285 @@
+"""A cluster keeps a backup in its store, and `barnabas storage restore` brings all of it back."""
+import json
+import re
+import shutil
+import time
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+
+import pytest
+from confluent_kafka import Consumer, Producer, TopicPartition
+
+from harness.broker import Broker, free_ports, write_properties
+from harness.calls import ask
+from harness.layouts import AUTHORIZER, Service
+from harness.nodes import new_nodes, start_all
+from harness.rest import ask as request, call, own_url
+from harness.secured import Security
+from harness.waiting import eventually, throughout, wait
+from tiered.health import metric
+from tiered.log import END, Log, settings_for
+from tiered.losses import restore, topics
+from tiered.relay import Relay
+from tiered.stores import Folder
+
+BACKUP = {"barnabas.backup.interval.ms": 400}
+UNTIERED = {"remote.storage.enable": "false"}
+
+
+def wait_backed_up(service):
+    began = time.monotonic()
+    for endpoint in service.endpoints:
+        node = replace(service, endpoints=[endpoint])
+        eventually("the backup is complete",
+                   lambda node=node: time.monotonic() - began > metric(node, "barnabas_backup_age_seconds"))
+
+
+def lose(service):
+    for node in service.brokers:
+        node.kill()
+    for node in service.brokers:
+        shutil.rmtree(node.data)
+
+
+def move(new, *logs):
+    lose(logs[0].service)
+    logs[0].service.brokers.clear()
+    for log in logs:
+        log.service = new.service
+
+
+def committed(log, offset=None):
+    """Commits `offset` first, if there is one."""
+    consumer = Consumer(log.service.of_librdkafka(group_id="app", enable_auto_commit=False))
+    try:
+        if offset is not None:
+            consumer.commit(offsets=[TopicPartition(log.name, 0, offset)], asynchronous=False)
+        return consumer.committed([TopicPartition(log.name, 0)], 30)[0].offset
+    finally:
+        consumer.close()
+
+
+def producer_id(log):
+    answer = {}
+
+    def is_given():
+        answer.update(ask(log.address, "InitProducerId", {"TransactionalId": None}, 1))
+        return answer["ErrorCode"] == 0
+    wait("the broker gives an id", is_given)
+    return answer["ProducerId"]
+
+
+def avro(*fields):
+    return {"type": "record", "name": "Payment", "fields": [{"name": one, "type": "int"} for one in fields]}
+
+
+def register(url, subject, schema):
+    answer, body = {}, {"schema": json.dumps(schema)}
+
+    def is_registered():
+        answer.update(request("POST", f"{url}/subjects/{subject}/versions", body)[1])
+        return "id" in answer
+    eventually("the schema is registered", is_registered)
+    return answer["id"]
+
+
+def new_registry():
+    url = f"http://127.0.0.1:{free_ports(1)[0]}"
+    return url, {"barnabas.registry.listeners": url, "barnabas.registry.authentication": "none"}
+
+
+@pytest.mark.parametrize(("old", "new"), [
+    pytest.param("one", "one", marks=pytest.mark.quick), ("three", "one"), ("one", "three")])
+def test_all_records_and_commits_return(start, old, new):
+    log = start(old, BACKUP).create(UNTIERED).write(14)
+    tiered = Log(log.service, log.store).create().write(24).offloaded()
+    log.delete_before(3)
+    committed(log, 8)
+    used = producer_id(log)
+    wait_backed_up(log.service)
+    move(start(new, BACKUP), log, tiered)
+    producer_id(log)  # the broker now has a block of low ids
+    restore(log)
+    assert (committed(log), log.offset(END), tiered.offset(END)) == (8, 14, 24)
+    assert producer_id(log) > used + 1000
+    committed(log.write(2), 10)
+    restore(log)
+    assert committed(log) == 10
+    log.check(3)
+    tiered.write(10).offloaded().check()
+
+
+def test_any_store_has_definitions_commits_and_schemas(start):
+    url, settings = new_registry()
+    log = start("one", settings).create().write(4)
+    first = register(url, "old", avro("account", "amount"))
+    committed(log, 4)
+    log.service.tool("configs", "--alter", "--user", "unasked", "--add-config", "SCRAM-SHA-256=[password=p]")
+    wait_backed_up(log.service)
+    url, settings = new_registry()
+    move(start("one", settings), log)
+    assert not any(b"unasked" in log.store.open(key).read() for key in log.store.objects())
+    assert f"{log.name}-0: no records in the store" in restore(log)
+    assert committed(log) == 0
+    assert register(url, "new", avro("amount", "account")) > first + 1
+    assert json.loads(call("GET", f"{url}/schemas/ids/{first}")["schema"]) == avro("account", "amount")
+
+
+def test_an_idle_cluster_uploads_nothing_and_a_deleted_topic_leaves(start, relay):
+    log = start("one", BACKUP).create(UNTIERED).write(4)
+    committed(log, 4)
+    for _ in range(3):  # the document of the progress follows the records
+        wait_backed_up(log.service)
+    before = relay.count("PUT.*barnabas-backups")
+    throughout("nothing is uploaded",
+               lambda: committed(log, 4) and relay.count("PUT.*barnabas-backups") == before, 1)
+    assert log.name in str(log.store.objects())
+    log.delete()
+    wait("the topic leaves the backup", lambda: log.name not in str(log.store.objects()))
+
+
+def test_commits_wait_for_the_records_of_all_brokers_and_the_doctor_says_so(start, relay):
+    log = start("three", BACKUP).create(UNTIERED).write(8)
+    output = Log(log.service, log.store).create(UNTIERED).write(2)
+    committed(log, 2)
+    coordinator = Log(log.service, log.store, "__consumer_offsets")
+    output.elect(coordinator.follower())
+    wait_backed_up(log.service)
+    findings = f"{own_url(log.service.endpoints[0])}/findings?patience_seconds=1"
+    with relay.fault("403", f"PUT.*{output.name}"):
+        output.write(2)
+        committed(log, 4)
+        wait("the doctor reports it", lambda: "late-backup" in str(call("GET", findings)))
+        move(start(), log, output)
+    restore(log)
+    assert (committed(log), output.offset(END)) == (2, 2)
+
+
+def test_a_drill_needs_only_a_read_only_key(start, minio, stack):
+    log = start("one", BACKUP).create().write(24).offloaded()
+    committed(log, 22)
+    wait_backed_up(log.service)
+    reader = stack.enter_context(Relay(minio.address))
+    before = log.store.objects(log.name)
+    with reader.fault("403", "^(PUT|POST|DELETE)"):
+        drill = Log(start("one", {"barnabas.remote.endpoint": reader.url}).service, log.store, log.name)
+        drill.written = dict(log.written)
+        assert "--drill" in restore(drill, succeeds=False)
+        restore(drill, "--drill")
+        drill.write(12).check()
+        assert committed(drill) == 22
+    drill.delete()
+    throughout("the objects stay", lambda: log.store.objects(log.name) == before, 1)
+    assert not log.store.objects("barnabas-owners/")
+    log.write(10).offloaded().check()
+
+
+def test_one_of_several_clusters_is_chosen(start):
+    log = start("one", BACKUP).create().write(12)
+    wait_backed_up(log.service)
+    own = log.store.objects("barnabas-backups/")[0].split("/")[1]
+    other = Log(start("one", BACKUP).service, log.store, log.name).create().write(32).offloaded()
+    wait_backed_up(other.service)
+    move(start(), log)
+    assert re.search(f"(?s)--cluster.*{own}", restore(log, succeeds=False))
+    assert not topics(log)
+    restore(log, "--cluster", own)
+    log.check()
+    other.write(10).offloaded().check()
+
+
+def test_a_restore_of_many_partitions_outlives_a_kill(start, relay):
+    log = start("one", BACKUP).create(UNTIERED, 300)
+    for _ in range(2):
+        wait_backed_up(log.write(4).service)
+    move(start(), log)
+    with ThreadPoolExecutor() as pool:
+        with relay.fault("403", r"GET.*-8-\d+\.batches") as fault:
+            restoring = pool.submit(restore, log, succeeds=None)
+            fault.wait()
+            log.service.brokers[0].kill()
+        log.service.brokers[0].start()
+        restoring.result()
+    restore(log)
+    log.check()
+
+
+def read_all(consumer, count):
+    found = []
+    while len(found) < count:
+        record = consumer.poll(40)
+        assert record is not None
+        assert not record.error()
+        found.append(record)
+    return found
+
+
+def book_payments(service, ends):
+    """Writes each payment to the table, in a transaction with its commit. Returns the payments' offsets."""
+    consumer = Consumer(service.of_librdkafka(group_id="app", auto_offset_reset="earliest",
+                                              enable_auto_commit=False))
+    producer = Producer(service.of_librdkafka(transactional_id="app"))
+    producer.init_transactions(40)
+    consumer.subscribe(["payments"])
+    records = read_all(consumer, len(ends))
+    for record, commits in zip(records, ends, strict=True):
+        producer.begin_transaction()
+        producer.produce("table", record.value(), str(record.offset()))
+        assert producer.flush(30) == 0
+        producer.send_offsets_to_transaction([TopicPartition("payments", 0, record.offset() + 1)],
+                                             consumer.consumer_group_metadata(), 30)
+        producer.commit_transaction(30) if commits else producer.abort_transaction(30)
+    consumer.close()
+    return [record.offset() for record in records]
+
+
+def test_an_application_continues_after_the_loss_of_all_disks(tmp_path, stack):
+    store, (url, registry) = Folder(tmp_path / "store"), new_registry()
+    security = Security(tmp_path, "SASL_PLAINTEXT", "SCRAM-SHA-256")
+    nodes = new_nodes([Broker] * 3, tmp_path, {**settings_for("three", store), **BACKUP, **AUTHORIZER,
+                                               "super.users": "User:admin;User:alice;User:ANONYMOUS"})
+    service = Service("three", tmp_path, [node.address for node in nodes], nodes, security=security,
+                      endpoints=[f"http://127.0.0.1:{node.admin_port}" for node in nodes])
+    stack.callback(service.stop)
+    for node in nodes:
+        security.secure(node)
+    nodes[0].change(registry)
+
+    def found_cluster():
+        start_all(nodes)
+        admin = Producer({**service.of_librdkafka(), **security.of_librdkafka("admin")})
+        wait("all brokers are registered", lambda: len(admin.list_topics(timeout=40).brokers) == 3)
+    found_cluster()
+    service.tool("acls", "--add", "--allow-principal", "User:alice", "--operation", "All", "--topic", "*",
+                 "--group", "app", "--transactional-id", "app", "--cluster")
+    service.tool("configs", "--alter", "--user", "alice", "--add-config", "producer_byte_rate=7654321")
+    service.tool("topics", "--create", "--topic", "payments", "--partitions", 1)
+    service.tool("topics", "--create", "--topic", "table", "--partitions", 1,
+                 "--config", "cleanup.policy=compact")
+    schema = register(url, "payments-value", avro("account", "amount"))
+    payments = [b"\0" + schema.to_bytes(4) + bytes([14, 2 * amount]) for amount in range(6)]
+    producer = Producer(service.of_librdkafka(enable_idempotence=True))
+    for payment in payments:
+        producer.produce("payments", payment)
+    assert producer.flush(30) == 0
+    del producer
+    book_payments(service, [True, True, True, False])
+    wait_backed_up(service)
+
+    lose(service)
+    for node in nodes:  # Only the backup has alice's password and rights.
+        node.change({"barnabas.initial.scram.users": security.scram_users()[0],
+                     "super.users": "User:admin;User:ANONYMOUS"})
+    found_cluster()
+    login = write_properties(tmp_path / "admin.properties", security.of_java("admin"))
+    restore(Log(service, store), "--command-config", login)
+
+    assert book_payments(service, [True] * 3) == [3, 4, 5]
+    table = Consumer(service.of_librdkafka(group_id="app", enable_auto_commit=False))
+    stack.callback(table.close)
+    table.assign([TopicPartition("table", 0, 0)])
+    assert [record.value() for record in read_all(table, 6)] == payments
+    assert "cleanup.policy=compact" in service.tool("topics", "--describe", "--topic", "table")
+    assert "7654321" in service.tool("configs", "--describe", "--user", "alice")
+    assert register(url, "other", avro("amount", "account")) > schema
+    assert json.loads(call("GET", f"{url}/schemas/ids/{schema}")["schema"]) == avro("account", "amount")
