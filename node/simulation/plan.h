@@ -33,6 +33,7 @@ struct Plan {
   // Every partition keeps three replicas, and a quorum three voters. Only then may a node lose data.
   bool is_redundant = false;
   bool is_tiered = false;
+  bool has_backup = false;
   int disks = 1;  // of each node
   int segment_bytes = 0;
   int interruption_odds = 0;

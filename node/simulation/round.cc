@@ -3,6 +3,7 @@
 #include <list>
 
 #include "common/logging.h"
+#include "node/simulation/backup_check.h"
 #include "node/simulation/clients/requests.h"
 #include "node/simulation/inspector.h"
 #include "node/simulation/mishaps.h"
@@ -286,6 +287,8 @@ class Round {
     for (Transaction& transaction : history_.transactions)
       if (!transaction.group.empty())
         await("offsets are stable", [&] { inspector_.read_offset(transaction); });
+    if (plan_.has_backup)
+      await("the backup is complete", [this] { check_backup(store_, history_, client_); });
     for (const auto& [partition, ledger] : history_.ledgers) ledger.check_skipped(true);
     await("the disks are right", [this] { inspector_.read_disks(); });
   }
