@@ -4,7 +4,6 @@
 
 #include "common/hashing/digest.h"
 #include "common/resources/side_by_side.h"
-#include "coordinators/internal_topics.h"
 #include "services/admin/time_text.h"
 #include "storage/remote/backup_pieces.h"
 #include "storage/remote/ownership.h"
@@ -88,7 +87,7 @@ Uuid choose_backup(storage::ObjectStore& store, const FoundBackups& backups, con
 }
 
 void plan_commits(storage::ObjectStore& store, RestorePlan& plan) {
-  const auto entry = plan.definitions.topics.extract(std::string(kGroupMetadataTopic));
+  const auto entry = plan.definitions.topics.extract("__consumer_offsets");
   if (entry.empty()) return;
   std::vector<storage::StoreResult<std::optional<broker::BackedUpCommits>>> found(
       static_cast<std::size_t>(std::clamp(entry.mapped().partitions, 0, storage::kMaxStoredPartitions)));

@@ -4,36 +4,14 @@
 
 #include "client/admin/acls.h"
 #include "client/admin/configs.h"
-#include "client/admin/first_error.h"
 #include "client/admin/group_offsets.h"
 #include "client/admin/users.h"
-#include "protocol/messages/alter_user_scram_credentials_request.h"
-#include "protocol/messages/alter_user_scram_credentials_response.h"
-#include "records/batch_builder.h"
-#include "services/registry/state.h"
-#include "services/registry/topic.h"
+#include "services/registry/skipped_ids.h"
 #include "storage/remote/backup_pieces.h"
 #include "tools/framework/print.h"
 
 namespace barnabas::apps {
 namespace {
-
-constexpr std::int32_t kSchemaIdMargin = 1000;
-
-// See has_restored_keys() in controller/managers/scram.cc.
-client::AdminCall<void> add_restored_user(const controller::ScramKey& key, const broker::BackedUpUser& user) {
-  protocol::AlterUserScramCredentialsRequest request;
-  auto& added = request.upsertions.emplace_back();
-  added.name = key.first;
-  added.mechanism = key.second;
-  added.iterations = -user.iterations;
-  added.salt = user.salt;
-  added.salted_password = user.stored_key;
-  added.salted_password.insert(added.salted_password.end(), user.server_key.begin(), user.server_key.end());
-  return client::admin_call<protocol::AlterUserScramCredentialsResponse>(
-      "alterUserScramCredentials", client::kController, std::move(request),
-      [](const auto& response) { return client::first_error_in(response.results); });
-}
 
 void restore_group(tools::AdminClient& client, const std::string& group,
                    const broker::BackedUpCommits::mapped_type& commits,
@@ -97,7 +75,8 @@ void restore_access(tools::AdminClient& client, const broker::BackupDefinitions&
     const auto own = std::ranges::find(present, key.first, &client::ScramUser::name);
     if (own == present.end() ||
         !own->iterations.contains(key.second == 1 ? "SCRAM-SHA-256" : "SCRAM-SHA-512"))
-      client.call(add_restored_user(key, user));
+      client.call(client::restore_credential(key.first, key.second, user.iterations, user.salt,
+                                             user.stored_key, user.server_key));
   }
   for (const auto& [entity, values] : definitions.quotas)
     client.call(client::alter_quotas(entity, client::QuotaChanges(values.begin(), values.end())));
@@ -116,34 +95,12 @@ void skip_schema_ids(tools::AdminClient& client, storage::ObjectStore& store, co
   const std::string folder = storage::backup_folder(cluster, {schemas.id, {schemas.name, 0}});
   const auto backup = restored_value(storage::read_backup<storage::BackedUpLog>(store, folder))
                           .value_or(storage::BackedUpLog());
-  registry::State state;
-  const registry::Record first = registry::State::id_mark(serde::context_of(""), 1);
-  state.apply(first.key, first.value, 0, 0);  // The default context may have no schema yet.
-  client::Position position;
+  Buffer batches;
   for (const storage::BackupPiece& piece : backup.pieces) {
     const Buffer bytes = restored_value(storage::read_piece(store, folder, piece));
-    tools::value_of(
-        client::read_fetched({schemas.name, 0}, bytes, {}, position, [&](const client::ReceivedRecord& one) {
-          if (one.record->key && one.record->value)
-            state.apply(as_text(*one.record->key), as_text(*one.record->value), one.offset, one.timestamp);
-          return true;
-        }));
+    batches.insert(batches.end(), bytes.begin(), bytes.end());
   }
-  records::BatchBuilder marks;
-  for (const auto& [name, context] : state.contexts()) {
-    const registry::Record mark = registry::State::id_mark(
-        name, std::min(context.highest_id, INT32_MAX - kSchemaIdMargin) + kSchemaIdMargin);
-    marks.add(SystemClock().wall_ms(), as_bytes(mark.key), as_bytes(mark.value.value_or("")));
-  }
-  registry::Options options;
-  options.topic = schemas.name;
-  const registry::Topic topic(client.sender(), options);
-  const SharedBytes batch = SharedBytes::own(marks.build());
-  for (client::Requester time(client.sender(), std::chrono::seconds(30));;) {
-    const auto place = topic.find();
-    const auto done = place ? topic.append(*place, batch) : unexpected(place.error());
-    if (done || !time.pause()) return tools::value_of(done);
-  }
+  tools::value_of(registry::skip_lost_ids(client.sender(), schemas.name, batches));
 }
 
 }  // namespace barnabas::apps

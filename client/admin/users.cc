@@ -110,4 +110,19 @@ AdminCall<void> alter_credentials(const std::string& user, const std::vector<Cre
       [](const auto& response) { return first_error_in(response.results); });
 }
 
+AdminCall<void> restore_credential(const std::string& user, std::int8_t mechanism, std::int32_t iterations,
+                                   const Buffer& salt, const Buffer& stored_key, const Buffer& server_key) {
+  protocol::AlterUserScramCredentialsRequest request;
+  auto& added = request.upsertions.emplace_back();
+  added.name = user;
+  added.mechanism = mechanism;
+  added.iterations = -iterations;
+  added.salt = salt;
+  added.salted_password = stored_key;
+  added.salted_password.insert(added.salted_password.end(), server_key.begin(), server_key.end());
+  return admin_call<protocol::AlterUserScramCredentialsResponse>(
+      "alterUserScramCredentials", kController, std::move(request),
+      [](const auto& response) { return first_error_in(response.results); });
+}
+
 }  // namespace barnabas::client

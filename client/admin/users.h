@@ -38,5 +38,8 @@ struct CredentialChange {
 };
 // Hashes the passwords, which takes milliseconds. Kafka accepts only one change of a user in a request.
 AdminCall<void> alter_credentials(const std::string& user, const std::vector<CredentialChange>& changes);
+// Sets the keys without the password. Only Barnabas accepts this; see controller/managers/scram.cc.
+AdminCall<void> restore_credential(const std::string& user, std::int8_t mechanism, std::int32_t iterations,
+                                   const Buffer& salt, const Buffer& stored_key, const Buffer& server_key);
 
 }  // namespace barnabas::client
