@@ -67,6 +67,8 @@ StoreResult<Buffer> read_committed_batches(const Log& log, std::int64_t offset, 
     else
       all.insert(all.end(), part.begin(), part.end());
   }
+  // The reads may have passed over a lost segment.
+  if (log.is_damaged()) return unavailable(concat(log.partition(), " waits for its repair"));
   return all;
 }
 

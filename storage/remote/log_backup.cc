@@ -19,15 +19,15 @@ constexpr std::int64_t kLostRecordsKeptMs = std::int64_t{7} * 86'400'000;
 
 StoreResult<bool> LogBackup::step(std::int64_t confirmed_ms) {
   if (log_.is_damaged()) return unavailable(concat(log_.partition(), " waits for its repair"));
-  const std::int64_t copied = log_.tiering().copied_end();
-  if (log_.config()->is_tiered && copied < 0)
-    return unavailable(concat("The remote segments of ", log_.partition(), " are not confirmed yet"));
   if (!is_open_)
     if (auto done = open(); !done) return std::unexpected(done.error());
+  const std::int64_t copied = log_.config()->is_tiered ? log_.tiering().copied_end() : 0;
+  if (copied < 0)
+    return unavailable(concat("The remote segments of ", log_.partition(), " are not confirmed yet"));
   const std::int64_t now_ms = log_.clock().wall_ms(), stable = log_.last_stable_offset();
   const std::int64_t target = log_.high_watermark();
-  draft_.start = log_.log_start_offset();
   const std::int64_t from = std::max(log_.local_start_offset(), copied);
+  draft_.start = log_.log_start_offset();  // after `from`, or retention could leave a gap between them
   drop_outdated(from);
   const auto end = [&] { return std::max(from, draft_.end()); };
   bool is_complete = end() >= target;
@@ -132,9 +132,11 @@ StoreResult<bool> LogBackup::add_piece(std::int64_t from) {
   if (batches.empty()) return false;
   note_cleaning();
   const std::int64_t now_ms = log_.clock().wall_ms(), end = batches.back().next_offset();
-  // A tombstone or a marker may be gone. Half of the time is a margin for the clocks of other leaders.
-  if (config->cleanup_compact && was_cleaned_ && lacks_offsets(batches, from) &&
+  // A tombstone or a marker may be gone. Half of the time is a margin for the clocks of other leaders. The
+  // policy does not count, because it may have changed since.
+  if (was_cleaned_ && lacks_offsets(batches, from) &&
       now_ms - draft_.as_of_ms >= config->delete_retention_ms / 2) {
+    if (!config->cleanup_compact) keep_saved();  // the gap may also be a loss
     draft_.pieces.clear();
     return true;
   }

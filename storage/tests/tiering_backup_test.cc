@@ -90,10 +90,9 @@ TEST_F(LogBackups, RecordsThatTheLogHasLostStayInTheStore) {
   EXPECT_TRUE(world.store.objects.contains(last));
 }
 
-TEST_F(LogBackups, AMissedTombstoneReplacesAllPieces) {
+TEST_F(LogBackups, AMissedTombstoneReplacesAllPiecesAlsoAfterCompactionIsTurnedOff) {
   leader.write_and_step(2);
   BackingLeader next(world, 1);
-  next.replica.config.cleanup_compact = true;
   next.replica.config.delete_retention_ms = 0;
   next.replica.reconfigure();
   ASSERT_TRUE(next.log.assign_epoch(0));
