@@ -50,7 +50,8 @@ std::int64_t BackupShare::end() const {
 storage::StoreResult<bool> BackupShare::step(std::int64_t confirmed_ms) {
   if (records_) return records_->step(confirmed_ms);
   if (auto done = save_definitions(); !done) return unexpected(done.error());
-  if (must_sweep_) {
+  // Deletions can wait for a long time after a takeover, and each attempt lists the whole backup.
+  if (must_sweep_ && parts_.claim.check_deletion()) {
     const auto swept = remove_deleted_topics();
     if (parts_.is_running) parts_.health.note(partition_->name(), StoreWork::kDelete, swept);
     must_sweep_ = !swept;
@@ -70,7 +71,7 @@ storage::StoreResult<std::shared_ptr<const Buffer>> BackupShare::read_commits() 
   if (log.log_end_offset() == 0) return nullptr;
   if (log.high_watermark() < first_end_)
     return storage::unavailable(concat(partition_->name(), " waits for its followers"));
-  return commits_.read(log, *parts_.shared.metadata.get());
+  return commits_.read(log, *parts_.shared.metadata.get(), [this] { return is_current(); });
 }
 
 storage::StoreResult<void> BackupShare::save_commits(const std::shared_ptr<const Buffer>& commits) {

@@ -5,11 +5,13 @@
 
 namespace barnabas::broker {
 
-storage::StoreResult<std::shared_ptr<const Buffer>> CommitReader::read(
-    const storage::Log& log, const controller::MetadataImage& image) {
+storage::StoreResult<std::shared_ptr<const Buffer>> CommitReader::read(const storage::Log& log,
+                                                                       const controller::MetadataImage& image,
+                                                                       FunctionRef<bool()> is_current) {
   constexpr std::int64_t kReadAtOnce = 1 << 20;
   bool continues = next_ > 0;
   for (const std::int64_t end = log.high_watermark(); next_ < end;) {
+    if (!is_current()) return storage::unavailable(concat("The leader of ", log.partition(), " has changed"));
     const auto bytes =
         storage::read_committed_batches(log, std::max(next_, log.log_start_offset()), kReadAtOnce);
     if (!bytes) return unexpected(bytes.error());

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "broker/tiering/backup_documents.h"
+#include "common/function_ref.h"
 #include "coordinators/groups/offset_store.h"
 #include "storage/log/log.h"
 
@@ -13,7 +14,8 @@ class CommitReader {
   // Returns the encoded BackedUpCommits. The pointer stays the same while consumers only repeat their
   // commits.
   storage::StoreResult<std::shared_ptr<const Buffer>> read(const storage::Log& log,
-                                                           const controller::MetadataImage& image);
+                                                           const controller::MetadataImage& image,
+                                                           FunctionRef<bool()> is_current);
 
  private:
   void replay(const records::BatchView& batch);
