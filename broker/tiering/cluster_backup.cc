@@ -74,12 +74,13 @@ bool ClusterBackup::back_up(const Uuid& cluster) {
       !note(parts_.identity.check()))
     return false;
   if (interval_ms_ > 0 && !note(read_progress(cluster))) return false;
-  if (parts_.clock.monotonic_ms() >= trusted_until_ms_) {
+  const bool checks_all = parts_.clock.monotonic_ms() >= trusted_until_ms_;
+  if (checks_all) {
     for (const auto& entry : shares_) entry.second->distrust();
     trusted_until_ms_ = parts_.clock.monotonic_ms() + kBackupTrustedMs;
   }
   Cut cut = take_cut(cluster);
-  const bool has_more = upload(cut);
+  const bool has_more = upload(cut, checks_all);
   if (interval_ms_ == 0) {
     cut.is_whole = !has_failed_ && !has_more;
     complete(cut);
@@ -156,10 +157,12 @@ ClusterBackup::Cut ClusterBackup::take_cut(const Uuid& cluster) {
   return cut;
 }
 
-bool ClusterBackup::upload(const Cut& cut) {
+bool ClusterBackup::upload(const Cut& cut, bool checks_all) {
   const std::int64_t confirmed_ms = progress_[own_id_].confirmed;
-  const auto changed = static_cast<std::size_t>(
-      std::ranges::count_if(cut.ends, [](const auto& one) { return one.first->stable_end() < one.second; }));
+  const auto changed =
+      static_cast<std::size_t>(std::ranges::count_if(cut.ends, [checks_all](const auto& one) {
+        return checks_all || one.first->stable_end() < one.second;
+      }));
   std::atomic<bool> has_more = false;
   for_each_side_by_side(cut.ends.size(), std::min(changed, BackupShare::threads()), [&](std::size_t i) {
     BackupShare& share = *cut.ends[i].first;
@@ -240,6 +243,8 @@ void ClusterBackup::write(MetricsWriter& writer) const {
   writer.gauge("barnabas_backup_age_seconds",
                "Age of the last complete backup of this broker's partitions, or the time since its start.",
                {}, static_cast<double>(age_ms()) / 1000);
+  writer.gauge("barnabas_backup_overdue", "1 if that backup is too old for its interval, otherwise 0.", {},
+               problem() ? 1.0 : 0.0);
   writer.counter("barnabas_backup_bytes_total", "Bytes of records that were uploaded for the backup.", {},
                  static_cast<double>(uploaded_bytes_.value()));
 }

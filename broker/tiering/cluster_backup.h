@@ -37,7 +37,7 @@ class ClusterBackup {
   bool back_up(const Uuid& cluster);
   Done read_progress(const Uuid& cluster);
   Cut take_cut(const Uuid& cluster);
-  bool upload(const Cut& cut);
+  bool upload(const Cut& cut, bool checks_all);
   void answer();
   std::optional<TopicPartition> awaited_by(const Cut& cut) const;
   void complete(const Cut& cut);

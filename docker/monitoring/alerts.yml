@@ -77,6 +77,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A disk of {{ $labels.instance }} has less than 10% free."
+      - alert: BarnabasLateBackup
+        expr: barnabas_backup_overdue > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup of {{ $labels.instance }} is overdue. Run barnabas doctor."
       - alert: BarnabasCertificateExpiresSoon
         expr: |
           barnabas_certificate_end_time_seconds - time() < 30 * 86400

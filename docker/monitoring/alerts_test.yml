@@ -239,3 +239,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: info, job: sick}
             exp_annotations: {summary: "Internal topics of sick have too few replicas. Run barnabas doctor."}
+  - interval: 1m
+    input_series:
+      - series: barnabas_backup_overdue{job="sick",instance="a"}
+        values: 1+0x70
+      - series: barnabas_backup_overdue{job="well",instance="a"}
+        values: 0+0x64 1
+    alert_rule_test:
+      - alertname: BarnabasLateBackup
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sick, instance: a}
+            exp_annotations: {summary: "The backup of a is overdue. Run barnabas doctor."}

@@ -110,6 +110,7 @@ def test_prometheus_has_data_for_each_query_and_no_alert_after_a_recovery(tmp_pa
     dashboard = json.loads((FILES / "dashboard.json").read_text())
     queries = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
     others = (FILES / "alerts.yml").read_text() + str(dashboard["templating"])
+    others = others.replace("barnabas_backup_overdue", "")  # This node has no store.
     for text in queries + re.findall(r"\b(?:kafka|barnabas|process)_\w+", others):
         eventually(f"{text} has data", lambda text=text: query(text))
     [group] = call("GET", f"http://{address}/api/v1/rules")["data"]["groups"]
