@@ -150,7 +150,8 @@ def test_commits_wait_for_the_records_of_all_brokers_and_the_doctor_says_so(star
         output.write(2)
         committed(log, 4)
         wait("the doctor reports it", lambda: "late-backup" in str(call("GET", findings)))
-        assert metric(log.service, "barnabas_backup_overdue") > 0
+        assert any(metric(replace(log.service, endpoints=[one]), "barnabas_backup_overdue")
+                   for one in log.service.endpoints)
         move(start(), log, output)
     restore(log)
     assert (committed(log), output.offset(END)) == (2, 2)
