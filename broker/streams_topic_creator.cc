@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/logging.h"
+#include "controller/managers/tiered_topics.h"
 
 namespace barnabas::broker {
 namespace {
@@ -23,6 +24,12 @@ void StreamsTopicCreator::create(std::vector<controller::CreateTopic> topics, st
     for (controller::CreateTopic& topic : topics) {
       const auto failure = failures_.find(topic.name);
       if (failure != failures_.end() && now_ms < failure->second.until_ms) continue;
+      // The broker creates these topics with its own rights, but a client chooses their settings.
+      const auto restores = [](const auto& config) { return config.name == controller::kRestoredTopic; };
+      if (std::ranges::any_of(topic.configs, restores)) {
+        remember(topic.name, "A streams group cannot restore a topic.", now_ms + failure_ms);
+        continue;
+      }
       if (!under_way_.insert(topic.name).second) continue;
       topic.cap_replication_factor = caps;
       command.topics.push_back(std::move(topic));

@@ -7,7 +7,7 @@ namespace barnabas::controller {
 namespace {
 
 constexpr std::int32_t kMaxRestoredEpoch = 1'000'000'000;
-// Whoever may create a topic can skip the ids up to this one. Nearly all remain.
+// A restore can skip the ids up to this one. Nearly all remain.
 constexpr std::int64_t kMaxRestoredProducerId = std::int64_t{1} << 48;
 
 bool is_switched_on(const ConfigMap& configs, std::string_view key) {

@@ -1,5 +1,6 @@
 #include "broker/handlers/topics/apis.h"
 
+#include <algorithm>
 #include <map>
 #include <string>
 
@@ -7,6 +8,7 @@
 #include "broker/configs/config_describer.h"
 #include "broker/handlers/topics/partition_quota.h"
 #include "controller/commands.h"
+#include "controller/managers/tiered_topics.h"
 
 namespace barnabas::broker {
 namespace {
@@ -26,6 +28,12 @@ std::int64_t new_partitions(const CreateTopicsRequest::CreatableTopic& topic, co
   if (!topic.assignments.empty()) return static_cast<std::int64_t>(topic.assignments.size());
   return topic.num_partitions == -1 ? service.configs.layers()->integer("num.partitions")
                                     : topic.num_partitions;
+}
+
+// A restored topic can get the records of any cluster in the store, and moves the cluster's producer ids.
+bool is_forbidden_restore(const CreateTopicsRequest::CreatableTopic& topic, const Access& access) {
+  const auto restores = [](const auto& config) { return config.name == controller::kRestoredTopic; };
+  return std::ranges::any_of(topic.configs, restores) && !access.allows_cluster(Operation::kAlter);
 }
 
 controller::CreateTopic to_command(CreateTopicsRequest::CreatableTopic&& topic, bool cap) {
@@ -98,6 +106,9 @@ void handle_create_topics(const dispatch::RequestContext& context, const AdminSe
     int& named = times[topic.name];
     if (named == 1 && !may_create && !access.allows_topic(Operation::kCreate, topic.name)) {
       refuse(response, topic.name, ErrorCode::kTopicAuthorizationFailed, "Authorization failed.");
+    } else if (named == 1 && is_forbidden_restore(topic, access)) {
+      refuse(response, topic.name, ErrorCode::kClusterAuthorizationFailed,
+             "A restore needs the right Alter on the cluster.");
     } else if (named == 1 && !quota.permits(new_partitions(topic, service))) {
       CreatedTopic refused;
       refused.name = topic.name;
