@@ -21,17 +21,21 @@ constexpr std::size_t kPlanningThreads = 32;
 struct FoundBackup {
   broker::BackupDefinitions definitions;
   std::set<std::int32_t> brokers;
+  bool has_wanted_pieces = false;
 };
 using FoundBackups = std::map<Uuid, FoundBackup>;
 
 FoundBackups find_backups(storage::ObjectStore& store, const RestoreChoice& choice) {
   FoundBackups backups;
-  restored_value(store.list(std::string(storage::kBackups), [&backups](const std::string& key) {
+  restored_value(store.list(std::string(storage::kBackups), [&](const std::string& key) {
     const std::vector<std::string> words = split(key, '/');
-    const auto id = words.size() == 4 ? Uuid::parse(words[1]) : std::nullopt;
+    const auto id = words.size() >= 4 ? Uuid::parse(words[1]) : std::nullopt;
     if (!id) return;
-    auto& brokers = backups[*id].brokers;
-    if (const auto number = parse_number<std::int32_t>(words[3])) brokers.insert(*number);
+    FoundBackup& backup = backups[*id];
+    if (const auto number = parse_number<std::int32_t>(words[3]); number && words.size() == 4)
+      backup.brokers.insert(*number);
+    if (key.ends_with(".batches") && (choice.topics.empty() || choice.topics.contains(words[3])))
+      backup.has_wanted_pieces = true;
   }));
   for (const client::Topic& topic : choice.present) backups.erase(topic.id);  // that of the new cluster
   if (const auto id = Uuid::parse(choice.cluster.value_or("")); id && backups.contains(*id))
@@ -266,6 +270,10 @@ RestorePlan plan_restore(storage::ObjectStore& store, const RestoreChoice& choic
   RestorePlan plan;
   const FoundBackups backups = find_backups(store, choice);
   plan.cluster = choose_backup(store, backups, choice);
+  for (const auto& [id, backup] : backups)
+    if (!choice.cluster && backup.has_wanted_pieces && backup.definitions.written_ms == 0)
+      plan.problems.push_back(concat("The records of the backup ", id, " are not restored, because ",
+                                     broker::BackupDefinitions::folder(id), " has no document."));
   if (!plan.cluster.is_zero()) {
     plan.definitions = backups.at(plan.cluster).definitions;
     tools::print_line("Backup ", backup_in_words(plan.cluster, plan.definitions));

@@ -419,7 +419,11 @@ int restore_topics(tools::Arguments arguments) {
   if (const std::string& schemas = plan.definitions.schemas_topic;
       !asked.empty() && !choice.topics.contains(schemas) && plan.definitions.topics.contains(schemas))
     tools::print_line("The schemas are not restored. If these records use them, add --topic ", schemas, '.');
-  if (client) RestoreRun(options, *client, *store, guard, plan).run();
+  try {
+    if (client) RestoreRun(options, *client, *store, guard, plan).run();
+  } catch (const tools::Failure& failure) {
+    plan.problems.push_back(concat("The restore has stopped. ", failure.message()));
+  }
   for (const std::string& problem : plan.problems) tools::print_error_line(problem);
   return plan.problems.empty() ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -176,6 +176,25 @@ def test_a_drill_needs_only_a_read_only_key(start, minio, stack):
     log.write(10).offloaded().check()
 
 
+def test_the_right_to_create_topics_allows_no_restore(start):
+    log = start("one", {**AUTHORIZER, "allow.everyone.if.no.acl.found": "true"})
+    for kind, operation in ("allow", "All"), ("deny", "Alter"):
+        log.service.tool("acls", "--add", f"--{kind}-principal", "User:ANONYMOUS", "--operation", operation,
+                         "--cluster")
+    wait("the restore is forbidden", lambda: log.try_create({"barnabas.remote.restore": "any"}, 1) == 31)
+    log.create()
+
+
+def test_a_backup_without_its_definitions_is_reported(start):
+    log = start("one", BACKUP).create().write(14).offloaded()
+    wait_backed_up(log.service)
+    move(start(), log)
+    for key in log.store.objects("barnabas-backups/"):
+        if "/definitions/" in key:
+            log.store.remove(key)
+    assert "definitions/ has no document" in restore(log, succeeds=False)
+
+
 def test_one_of_several_clusters_is_chosen(start):
     log = start("one", BACKUP).create().write(12)
     wait_backed_up(log.service)
