@@ -21,6 +21,7 @@
 #include "common/logging.h"
 #include "common/strings/text.h"
 #include "controller/features.h"
+#include "controller/managers/restore_marks.h"
 #include "controller/managers/tiered_topics.h"
 #include "controller/managers/topic_name.h"
 #include "controller/node_notes.h"
@@ -468,6 +469,7 @@ Result<void, std::string> Broker::enter_cluster(const controller::MetadataImage&
   for (const storage::DirectoryDescription& directory : logs_.log_dirs().describe())
     if (storage::exists(shared_.environment.files, storage::join_path(directory.path, "META.PROPERTIES")))
       description.features[std::string(controller::kIgnoresLetterCase)] = {0, 1};
+  if (tiering_) description.features[std::string(controller::kHasObjectStore)] = {0, 1};
   const auto layers = configs_.layers();
   const ConfigLayers of_file(layers->registry(), std::make_shared<const ConfigTexts>(layers->fixed()),
                              nullptr, nullptr);

@@ -9,6 +9,7 @@
 #include "controller/image/image_records.h"
 #include "controller/managers/cluster_view.h"
 #include "controller/managers/partition_change.h"
+#include "controller/managers/restore_marks.h"
 
 namespace barnabas::controller {
 
@@ -404,7 +405,12 @@ Decision<ApiResult<ProducerIdBlock>> BrokerManager::allocate_producer_ids(const 
     decision.reply = unexpected(std::move(error));
     return decision;
   }
-  const std::int64_t first = image.next_producer_id();
+  std::int64_t first = image.next_producer_id();
+  // A restore may bring the records of another cluster, whose producers must not have the same ids.
+  if (first == 0 && image.broker(broker)->features.contains(kHasObjectStore)) {
+    const Uuid chance = Uuid::random(random_);
+    first = (std::int64_t{1} << 40) + (std::int64_t{load_be<std::uint32_t>(&chance.bytes[12])} << 15);
+  }
   if (first > INT64_MAX - kProducerIdBlockSize) {
     decision.reply = refuse(ErrorCode::kUnknownServerError, "Exhausted all producerIds");
     return decision;

@@ -9,6 +9,7 @@ from dataclasses import replace
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
+from faults.batches import encode
 from harness.broker import Broker, free_ports, write_properties
 from harness.calls import ask
 from harness.layouts import AUTHORIZER, Service
@@ -98,7 +99,7 @@ def test_all_records_and_commits_return(start, old, new):
     used = producer_id(log)
     wait_backed_up(log.service)
     move(start(new, BACKUP), log, tiered)
-    producer_id(log)  # the broker now has a block of low ids
+    producer_id(log)  # the broker now has a block of ids
     restore(log)
     assert (committed(log), log.offset(END), tiered.offset(END)) == (8, 14, 24)
     assert producer_id(log) > used + 1000
@@ -223,6 +224,17 @@ def test_a_restore_of_many_partitions_outlives_a_kill(start, relay):
         restoring.result()
     restore(log)
     log.check()
+
+
+def test_a_producer_from_before_the_restore_is_not_taken_for_a_former_one(start):
+    log = start("one", BACKUP).create(UNTIERED)
+    log.append(encode([b"old"], producer_id(log), 0, 0))
+    wait_backed_up(log.service)
+    move(start(), log)
+    early = producer_id(log)
+    restore(log)
+    log.append(encode([b"new"], early, 0, 0))
+    assert log.consume() == [(0, b"old"), (1, b"new")]
 
 
 def read_all(consumer, count):
