@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client/admin/topics.h"
 #include "common/clock.h"
 #include "records/batch_builder.h"
 #include "services/registry/state.h"
@@ -33,8 +34,12 @@ Result<void, client::Error> skip_lost_ids(client::Sender& sender, const std::str
   const Topic topic(sender, options);
   const SharedBytes batch = SharedBytes::own(marks.build());
   for (client::Requester time(sender, std::chrono::seconds(30));;) {
-    const auto place = topic.find();
-    auto done = place ? topic.append(*place, batch) : unexpected(place.error());
+    // Topic::find() would wait for these marks.
+    const auto found = time.call(client::find_topics(std::vector{name}));
+    if (!found) return unexpected(found.error());
+    Result<void, client::Error> done = client::refusal(protocol::ErrorCode::kLeaderNotAvailable);
+    if (const auto& partitions = found->at(0).partitions; !partitions.empty() && partitions[0].leader >= 0)
+      done = topic.append({client::Leader{partitions[0].leader}}, batch);
     if (done || !time.pause()) return done;
   }
 }

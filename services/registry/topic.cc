@@ -77,14 +77,18 @@ Result<void, Error> Topic::create(std::size_t brokers) const {
   return {};
 }
 
-// Passes if the user may not see the policy.
+// Passes if the user may not see the settings. Also waits for a restore, which ends with skip_lost_ids().
 Result<void, Error> Topic::check_policy() const {
-  const auto found = attempt().call(client::describe_configs(
-      {{client::ConfigType::kTopic, options_.topic}}, {.keys = std::vector<std::string>{"cleanup.policy"}}));
+  const std::string restore = "barnabas.remote.restore";
+  const auto found =
+      attempt().call(client::describe_configs({{client::ConfigType::kTopic, options_.topic}},
+                                              {.keys = std::vector<std::string>{"cleanup.policy", restore}}));
   if (!found) return unexpected(found.error());
   for (const auto& [resource, configs] : *found) {
     if (!configs) continue;
     for (const auto& config : *configs) {
+      if (config.name == restore)
+        return refusal(ErrorCode::kLeaderNotAvailable, "barnabas storage restore has not finished it");
       if (config.name == "cleanup.policy" && config.value.value_or("compact") != "compact")
         return refusal(ErrorCode::kInvalidConfig, concat("its cleanup.policy is ", *config.value,
                                                          ", which loses schemas; set it to compact"));

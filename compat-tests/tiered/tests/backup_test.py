@@ -25,6 +25,7 @@ from tiered.stores import Folder
 
 BACKUP = {"barnabas.backup.interval.ms": 400}
 UNTIERED = {"remote.storage.enable": "false"}
+RESTORE, ID = "barnabas.remote.restore", "B" * 21 + "A"
 
 
 def wait_backed_up(service):
@@ -235,6 +236,19 @@ def test_a_producer_from_before_the_restore_is_not_taken_for_a_former_one(start)
     restore(log)
     log.append(encode([b"new"], early, 0, 0))
     assert log.consume() == [(0, b"old"), (1, b"new")]
+
+
+def test_a_registry_waits_until_the_restore_of_its_topic_has_ended(start):
+    log = start()
+    schemas = Log(log.service, log.store, "restored-schemas")
+    schemas.create({**UNTIERED, "cleanup.policy": "compact", RESTORE: f"{ID}:9:9:{ID}:{ID}"})
+    url, settings = new_registry()
+    node = log.service.brokers[0]
+    node.stop()
+    node.change({**settings, "barnabas.registry.topic": schemas.name})
+    node.start()
+    assert schemas.offset(END) == 0
+    eventually("the registry waits", lambda: "has not finished" in str(request("GET", f"{url}/subjects")))
 
 
 def read_all(consumer, count):
