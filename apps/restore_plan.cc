@@ -4,6 +4,7 @@
 
 #include "common/hashing/digest.h"
 #include "common/resources/side_by_side.h"
+#include "controller/managers/restore_marks.h"
 #include "services/admin/time_text.h"
 #include "storage/remote/backup_pieces.h"
 #include "storage/remote/ownership.h"
@@ -176,9 +177,10 @@ void plan_definition(const RestorePlan& plan, bool is_drill, PlannedTopic& topic
   if (topic.is_tiered) old.configs["remote.storage.enable"] = is_drill ? "false" : "true";
   old.configs.erase("leader.replication.throttled.replicas");
   old.configs.erase("follower.replication.throttled.replicas");
-  old.configs[std::string(controller::kRestoredTopic)] = topic.setting.to_text();
-  topic.wanted.configs.assign(old.configs.begin(), old.configs.end());
   if (has_source) topic.setting.source = controller::RestoredTopic::Source{plan.cluster, stored.id};
+  old.configs[std::string(controller::kRestoredTopic)] =
+      concat(topic.setting.to_text(), has_source ? controller::kSourceWaits : "");
+  topic.wanted.configs.assign(old.configs.begin(), old.configs.end());
   topic.logs.resize(static_cast<std::size_t>(std::clamp(old.partitions, 0, storage::kMaxStoredPartitions)));
 }
 

@@ -17,6 +17,7 @@
 #include "client/admin/offsets.h"
 #include "client/admin/replicas.h"
 #include "client/admin/topics.h"
+#include "controller/managers/restore_marks.h"
 #include "controller/managers/tiered_topics.h"
 #include "node/object_stores/open_store.h"
 #include "node/server_config.h"
@@ -281,7 +282,7 @@ class RestoreRun {
     });
   }
 
-  // The leaders wait until the topic's setting has a source, or is gone.
+  // The leaders wait until the topic's setting has lost kSourceWaits, or is gone.
   void begin_loading(PlannedTopic& topic) {
     if (!is_drill_) {
       take_over(client_, store_, segments_, guard_, topic.stored);
@@ -290,8 +291,17 @@ class RestoreRun {
                                  "Do not delete the topic, which would delete its objects. Restore a "
                                  "complete copy of the old store into a new cluster.");
     }
-    const auto value = topic.setting.source ? std::optional(topic.setting.to_text()) : std::nullopt;
     repeat_step(client_, [&]() -> storage::StoreResult<void> {
+      // An interrupted run may have planned other numbers, and the setting cannot be replaced.
+      const client::ConfigResource resource{client::ConfigType::kTopic, topic.stored.name};
+      const auto configs = client_.call(client::describe_configs({resource})).at(resource);
+      if (!configs) return storage::unavailable(configs.error().to_string());
+      for (const client::ConfigEntry& one : *configs) {
+        std::string text = one.value.value_or("");
+        if (text.ends_with(controller::kSourceWaits)) text.resize(text.rfind(':'));
+        topic.setting = controller::RestoredTopic::in({{one.name, text}}).value_or(topic.setting);
+      }
+      const auto value = topic.setting.source ? std::optional(topic.setting.to_text()) : std::nullopt;
       const auto done = client_.attempt(change_of(topic, value));
       if (!done && done.error().code != protocol::ErrorCode::kInvalidConfig)
         return storage::unavailable(done.error().to_string());

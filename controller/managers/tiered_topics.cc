@@ -2,6 +2,7 @@
 
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
+#include "controller/managers/restore_marks.h"
 
 namespace barnabas::controller {
 namespace {
@@ -30,9 +31,12 @@ std::optional<RestoredTopic> RestoredTopic::in(const ConfigMap& configs) {
   RestoredTopic topic{id_at(0), parse_number<std::int32_t>(parts[1]).value_or(0),
                       parse_number<std::int64_t>(parts[2]).value_or(0)};
   if (!parts[3].empty()) topic.source = Source{id_at(3), id_at(4)};
-  if (topic.to_text() != found->second || topic.id <= Uuid::reserved(UINT8_MAX) || topic.leader_epoch < 1 ||
-      topic.leader_epoch > kMaxRestoredEpoch || topic.next_producer_id > kMaxRestoredProducerId)
+  const bool waits = topic.source && concat(topic.to_text(), kSourceWaits) == found->second;
+  if ((!waits && topic.to_text() != found->second) || topic.id <= Uuid::reserved(UINT8_MAX) ||
+      topic.leader_epoch < 1 || topic.leader_epoch > kMaxRestoredEpoch ||
+      topic.next_producer_id > kMaxRestoredProducerId)
     return std::nullopt;
+  if (waits) topic.source.reset();
   return topic;
 }
 
@@ -52,7 +56,9 @@ ApiResult<std::optional<RestoredTopic>> restored_topic(const MetadataImage& imag
 }
 
 ApiError check_tiering_change(const ConfigMap& before, const ConfigMap& after) {
-  if (after.contains(kRestoredTopic) && !before.contains(kRestoredTopic))
+  const auto old = before.find(kRestoredTopic), now = after.find(kRestoredTopic);
+  if (now != after.end() && (old == before.end() || (old->second != now->second &&
+                                                     old->second != concat(now->second, kSourceWaits))))
     return {protocol::ErrorCode::kInvalidConfig, concat(kRestoredTopic, " is only for new topics.")};
   if (!is_tiered(before) || is_tiered(after) || is_switched_on(after, "remote.log.delete.on.disable"))
     return {};

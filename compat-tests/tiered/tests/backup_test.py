@@ -178,13 +178,13 @@ def test_a_drill_needs_only_a_read_only_key(start, minio, stack):
     log.write(10).offloaded().check()
 
 
-def test_the_right_to_create_topics_allows_no_restore(start):
+def test_the_right_to_create_topics_allows_no_restore_of_a_backup(start):
     log = start("one", {**AUTHORIZER, "allow.everyone.if.no.acl.found": "true"})
     for kind, operation in ("allow", "All"), ("deny", "Alter"):
         log.service.tool("acls", "--add", f"--{kind}-principal", "User:ANONYMOUS", "--operation", operation,
                          "--cluster")
-    wait("the restore is forbidden", lambda: log.try_create({"barnabas.remote.restore": "any"}, 1) == 31)
-    log.create()
+    wait("the restore is forbidden", lambda: log.try_create({RESTORE: "any:9:9"}, 1) == 31)
+    log.create({RESTORE: f"{ID}:9"})
 
 
 def test_a_backup_without_its_definitions_is_reported(start):
@@ -249,6 +249,15 @@ def test_a_registry_waits_until_the_restore_of_its_topic_has_ended(start):
     node.start()
     assert schemas.offset(END) == 0
     eventually("the registry waits", lambda: "has not finished" in str(request("GET", f"{url}/subjects")))
+
+
+def test_a_restore_cannot_be_redirected(start):
+    log = start().create({RESTORE: f"{ID}:9:9:{ID}:{ID}:wait"})
+    for other in f"{ID}:9:9:{ID}:C{ID[1:]}", f"{ID}:9:99:{ID}:{ID}:wait", f"{ID}:9":
+        assert log.try_alter({RESTORE: other}) == 40
+    log.alter({"retention.ms": -1})
+    log.alter({RESTORE: f"{ID}:9:9:{ID}:{ID}"})
+    assert log.offset(END) == 0
 
 
 def read_all(consumer, count):
