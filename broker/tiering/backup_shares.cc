@@ -3,9 +3,44 @@
 #include <algorithm>
 
 #include "broker/tiering/leader_tasks.h"
+#include "common/logging.h"
 #include "common/resources/memory_shares.h"
 
 namespace barnabas::broker {
+namespace {
+
+const Logger backup_shares_logger("broker.Backup");
+
+// The object "DOCUMENT.kept-TIME" keeps a former document until that time.
+constexpr std::string_view kKeptDocumentMark = ".kept-";
+constexpr std::int64_t kLostCommitsKeptMs = std::int64_t{7} * 86'400'000;
+
+BackedUpCommits commits_in_document(ByteView document) {
+  std::pair<std::int16_t, BackedUpCommits> with_version;
+  storage::backup_codec::take(document, with_version);
+  return std::move(with_version.second);
+}
+
+// Keeps the current document if it has a commit that is missing or lower in `next`.
+storage::StoreResult<void> keep_lost_commits(storage::BackupFolder& folder, BackedUpCommits next,
+                                             std::int64_t now_ms) {
+  const std::string key = folder.path() + folder.listing().document;
+  const auto stored = storage::backup_codec::load<BackedUpCommits>(folder.store(), key);
+  if (!stored && stored.error().kind == storage::StoreError::Kind::kCorrupt) return {};
+  if (!stored) return unexpected(stored.error());
+  for (const auto& [group, commits] : *stored)
+    for (const auto& [partition, commit] : commits) {
+      if (next[group][partition].first >= commit.first) continue;
+      backup_shares_logger.warn("Group ", group, " lacks commits that its backup has. The former backup, ",
+                                key, ", stays for seven days");
+      const auto done = storage::put_verified(
+          folder.store(), concat(key, kKeptDocumentMark, now_ms + kLostCommitsKeptMs), as_bytes("\n"));
+      return done ? folder.open() : done;
+    }
+  return {};
+}
+
+}  // namespace
 
 std::size_t BackupShare::threads() {
   return std::clamp<std::size_t>(shares::kUploads.size() >> 22, 1, 16);
@@ -60,15 +95,28 @@ storage::StoreResult<bool> BackupShare::step(std::int64_t confirmed_ms) {
 }
 
 storage::StoreResult<void> BackupShare::save(ByteView document) {
+  // The store may have commits that this share has never read.
+  const bool may_lack_commits = kind_ == BackupKind::kCommits &&
+                                (!saved_ || *saved_ == storage::backup_codec::encode(BackedUpCommits()));
   if (!saved_)
     if (auto done = folder_.open(); !done) return done;
   saved_.reset();  // a request that fails may have arrived
-  return folder_.save(document);
+  const std::int64_t now_ms = parts_.clock.wall_ms();
+  if (may_lack_commits && !folder_.listing().document.empty()) {
+    if (partition_->log().log_end_offset() == 0) return {};
+    if (auto done = keep_lost_commits(folder_, commits_in_document(document), now_ms); !done) return done;
+  }
+  std::set<std::string> kept;
+  for (const std::string& name : folder_.listing().names)
+    if (const std::size_t at = name.find(kKeptDocumentMark);
+        at != std::string::npos &&
+        parse_number<std::int64_t>(name.substr(at + kKeptDocumentMark.size())).value_or(0) > now_ms)
+      kept.insert({name, name.substr(0, at)});
+  return folder_.save(document, kept);
 }
 
 storage::StoreResult<std::shared_ptr<const Buffer>> BackupShare::read_commits() {
   const storage::Log& log = partition_->log();
-  if (log.log_end_offset() == 0) return nullptr;
   if (log.high_watermark() < first_end_)
     return storage::unavailable(concat(partition_->name(), " waits for its followers"));
   return commits_.read(log, *parts_.shared.metadata.get(), [this] { return is_current(); });

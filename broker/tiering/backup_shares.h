@@ -33,7 +33,7 @@ class BackupShare {
   // See LogBackup::step().
   storage::StoreResult<bool> step(std::int64_t confirmed_ms);
 
-  // Null if the partition has never had a record.
+  // An empty partition gets a document, too, so that a restore notices a missing one.
   storage::StoreResult<std::shared_ptr<const Buffer>> read_commits();
   bool has_saved(const std::shared_ptr<const Buffer>& commits) const { return commits == saved_; }
   storage::StoreResult<void> save_commits(const std::shared_ptr<const Buffer>& commits);

@@ -144,7 +144,7 @@ ClusterBackup::Cut ClusterBackup::take_cut(const Uuid& cluster) {
     if (share->kind() != BackupKind::kCommits) continue;
     const auto commits = share->read_commits();
     cut.is_whole &= note(without_value(commits));
-    if (!commits || !*commits || share->has_saved(*commits)) continue;
+    if (!commits || share->has_saved(*commits)) continue;
     cut.commits.emplace_back(share, *commits);
     has_news |= cuts_.empty() || std::ranges::count(cuts_.back().commits, cut.commits.back()) == 0;
   }

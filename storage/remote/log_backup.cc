@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/logging.h"
+#include "storage/damage/log_repair.h"
 #include "storage/damage/salvage.h"
 
 namespace barnabas::storage {
@@ -85,6 +86,11 @@ bool LogBackup::drop_missing() {
 
 void LogBackup::drop_outdated(std::int64_t from) {
   auto& pieces = draft_.pieces;
+  // The start also rises when all replicas have lost their oldest segments.
+  if (saved_ && !saved_->pieces.empty() && saved_->start < draft_.start)
+    if (const auto removed = read_file(log_.files(), join_path(log_.directory(), kRemovedName));
+        removed && parse_number<std::int64_t>(trim(as_text(*removed))).value_or(0) > saved_->start)
+      keep_saved();
   std::erase_if(pieces, [from](const BackupPiece& piece) { return piece.end <= from; });
   const auto has_diverged = [this](const BackupPiece& piece) {
     return piece.end > log_.log_end_offset() ||

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "storage/damage/log_repair.h"
 #include "storage/remote/log_backup.h"
 #include "storage/remote/log_download.h"
 #include "storage/remote/restoration.h"
@@ -88,6 +89,19 @@ TEST_F(LogBackups, RecordsThatTheLogHasLostStayInTheStore) {
   ASSERT_TRUE(next.step());
   EXPECT_EQ(restored(), all_bytes(next.log));
   EXPECT_TRUE(world.store.objects.contains(last));
+}
+
+TEST_F(LogBackups, LostOldestRecordsStayButDeletedOnesGo) {
+  leader.write_and_step(3);
+  const auto pieces = stored().pieces;
+  ASSERT_TRUE(leader.log.delete_records_before(3));
+  ASSERT_TRUE(leader.step());
+  ASSERT_TRUE(
+      replace_file(leader.log.files(), join_path(leader.log.directory(), kRemovedName), as_bytes("6\n")));
+  ASSERT_TRUE(leader.log.delete_records_before(6));
+  leader.write_and_step(2);
+  EXPECT_FALSE(world.store.objects.contains("b/" + pieces[0].name()));
+  EXPECT_TRUE(world.store.objects.contains("b/" + pieces[1].name()));
 }
 
 TEST_F(LogBackups, AMissedTombstoneReplacesAllPiecesAlsoAfterCompactionIsTurnedOff) {

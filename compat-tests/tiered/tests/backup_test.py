@@ -260,6 +260,21 @@ def test_a_restore_cannot_be_redirected(start):
     assert log.offset(END) == 0
 
 
+def test_lost_commits_stay_in_the_store(start):
+    log = start().create().write(8)
+    committed(log, 8)
+    wait_backed_up(log.service)
+    node = log.service.brokers[0]
+    node.stop()
+    saved = max(key for key in log.store.objects() if re.search(r"__consumer_offsets/.*state$", key))
+    shutil.rmtree(node.data / "__consumer_offsets-0")
+    node.start()
+    for offset in 2, 4:
+        committed(log, offset)
+        wait_backed_up(log.service)
+    assert saved in log.store.objects()
+
+
 def read_all(consumer, count):
     found = []
     while len(found) < count:
