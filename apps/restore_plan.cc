@@ -23,6 +23,7 @@ struct FoundBackup {
   broker::BackupDefinitions definitions;
   std::set<std::int32_t> brokers;
   bool has_wanted_pieces = false;
+  std::set<std::string> restored_into;
 };
 using FoundBackups = std::map<Uuid, FoundBackup>;
 
@@ -35,6 +36,7 @@ FoundBackups find_backups(storage::ObjectStore& store, const RestoreChoice& choi
     FoundBackup& backup = backups[*id];
     if (const auto number = parse_number<std::int32_t>(words[3]); number && words.size() == 4)
       backup.brokers.insert(*number);
+    if (words[2] == kRestoredInto) backup.restored_into.insert(words[3]);
     if (key.ends_with(".batches") && (choice.topics.empty() || choice.topics.contains(words[3])))
       backup.has_wanted_pieces = true;
   }));
@@ -77,7 +79,8 @@ Uuid choose_backup(storage::ObjectStore& store, const FoundBackups& backups, con
     list += "\n  " + backup_in_words(id, all);
     if (choice.cluster == id.to_string()) return id;
     const auto successor = backups.find(storage::owner_of(store, id).value_or(std::nullopt).value_or(Uuid()));
-    if (successor != backups.end() && successor->second.definitions.written_ms > all.written_ms)
+    if (successor != backups.end() && backup.restored_into.contains(successor->first.to_string()) &&
+        successor->second.definitions.written_ms > all.written_ms)
       tools::print_line("Leaving out the backup ", id, ", which was restored into the cluster of ",
                         successor->first, '.');
     else if (choice.cluster.value_or(all.cluster_id) == all.cluster_id)
@@ -100,11 +103,22 @@ void plan_commits(storage::ObjectStore& store, RestorePlan& plan) {
     const storage::RemotePartition name{entry.mapped().id, {entry.key(), static_cast<std::int32_t>(i)}};
     found[i] =
         storage::read_backup<broker::BackedUpCommits>(store, storage::backup_folder(plan.cluster, name));
+    if (found[i] && !*found[i])
+      found[i] = storage::corrupt(storage::backup_folder(plan.cluster, name) + " has no document.");
   });
   for (auto& one : found) {
     if (!one) plan.problems.push_back("The commits of some groups are not restored. " + one.error().message);
     if (one && *one) plan.commits.merge(**one);
   }
+}
+
+// The clusters whose heartbeats name each topic.
+std::map<Uuid, std::set<Uuid>> clusters_by_topic(storage::ObjectStore& store) {
+  std::map<Uuid, std::set<Uuid>> clusters;
+  for (const auto& [key, heartbeat] : restored_value(storage::read_heartbeats(store)))
+    if (heartbeat)
+      for (const Uuid& topic : heartbeat->topics) clusters[topic].insert(heartbeat->cluster);
+  return clusters;
 }
 
 void plan_topics(storage::ObjectStore& store, const FoundBackups& backups, const RestoreChoice& choice,
@@ -113,11 +127,20 @@ void plan_topics(storage::ObjectStore& store, const FoundBackups& backups, const
   for (const auto& backup : backups)
     for (const auto& entry : backup.second.definitions.topics) defined.insert(entry.second.id);
   std::set<std::string> seen;
+  auto users = clusters_by_topic(store);
   for (storage::StoredTopic& topic : restored_value(storage::scan_store(store, choice.topics))) {
     const auto own = plan.definitions.topics.find(topic.name);
-    if (own != plan.definitions.topics.end()
-            ? own->second.id != topic.id
-            : !plan.cluster.is_zero() && (choice.cluster || defined.contains(topic.id)))
+    const bool is_newer = !defined.contains(topic.id) && topic.written_ms >= plan.definitions.written_ms;
+    const bool is_used = users[topic.id].contains(plan.cluster);
+    const bool is_left_out = own != plan.definitions.topics.end()
+                                 ? own->second.id != topic.id
+                                 : !plan.cluster.is_zero() &&
+                                       (choice.cluster ? !(is_newer && is_used) : defined.contains(topic.id));
+    if (is_left_out && is_newer && (is_used || users[topic.id].empty()))
+      plan.problems.push_back(concat(
+          "Topic ", topic.name, " with the id ", topic.id,
+          " is not restored. It is newer than the backup's definitions, and may belong to its cluster."));
+    else if (is_left_out)
       tools::print_line("Leaving out topic ", topic.name, " with the id ", topic.id,
                         ", which is no part of this backup.");
     else if (seen.insert(topic.name).second)
@@ -186,7 +209,6 @@ void plan_definition(const RestorePlan& plan, bool is_drill, PlannedTopic& topic
 
 void plan_segments(storage::ObjectStore& store, const storage::RemotePartition& name,
                    const storage::StoredPartition& stored, PlannedLog& log) {
-  log.problems = stored.problems;
   storage::RemoteLog remote(name);
   for (const auto& event : missing_events(stored, remote)) remote.apply(event);
   const auto past = restored_value(storage::newest_prefix(store, remote)).value_or(storage::RemotePrefix());
@@ -200,8 +222,8 @@ void plan_segments(storage::ObjectStore& store, const storage::RemotePartition& 
        offset = remote.covered_until(offset)) {
     const auto next = remote.at_or_after(offset);
     const std::int64_t first = std::exchange(offset, next ? next->start : log.end);
-    log.problems.push_back(concat("the store lacks the offsets ", first, " to ", offset - 1,
-                                  "; put them back and repeat this, or let consumers seek past them"));
+    log.gaps.push_back(concat("the store lacks the offsets ", first, " to ", offset - 1,
+                              "; put them back and repeat this, or let consumers seek past them"));
   }
   if (storage::ProducerState producers; producers.load_snapshot(past.producers, 0, INT64_MAX))
     for (const storage::ProducerEntry& entry : producers.entries())
@@ -215,7 +237,7 @@ void plan_pieces(const RestorePlan& plan, const storage::BackedUpLog& backup,
   for (const storage::BackupPiece& piece : backup.pieces) {
     if (piece.end <= log.end) continue;
     if (piece.start > log.end)
-      log.problems.push_back(concat("the store lacks the offsets ", log.end, " to ", piece.start - 1));
+      log.gaps.push_back(concat("the store lacks the offsets ", log.end, " to ", piece.start - 1));
     if (!listing.document.empty() && !listing.names.contains(piece.name()))
       log.problems.push_back(concat("the backup lacks ", piece.name(), " with the offsets ", piece.start,
                                     " to ", piece.end - 1));
@@ -305,7 +327,7 @@ RestorePlan plan_restore(storage::ObjectStore& store, const RestoreChoice& choic
     }
   });
   if (plan.topics.empty() && plan.problems.empty() && plan.cluster.is_zero())
-    plan.problems.emplace_back("The store has no segments and no backup. Check its URL and prefix.");
+    plan.problems.emplace_back("The store has no segments. Check its URL and prefix.");
   return plan;
 }
 

@@ -21,6 +21,9 @@ T restored_value(storage::StoreResult<T> outcome) {
   if constexpr (!std::is_void_v<T>) return std::move(*outcome);
 }
 
+// A folder of a backup, with an object for each cluster that has got all of it.
+inline constexpr std::string_view kRestoredInto = "restored";
+
 struct RestoreChoice {
   std::set<std::string> topics;  // empty for all
   std::optional<std::string> cluster;
@@ -33,7 +36,8 @@ struct PlannedLog {
   std::int64_t end = 0;
   std::map<std::int64_t, std::int64_t> open = {};  // as in storage::BackupPiece
   std::vector<std::string> lines = {}, problems = {};
-  std::string refusal = {};  // why its topic cannot be restored
+  std::vector<std::string> gaps = {};  // problems that go to the standard output
+  std::string refusal = {};            // why its topic cannot be restored
 };
 
 struct PlannedTopic {
@@ -55,6 +59,9 @@ struct RestorePlan {
   std::map<std::int32_t, std::int64_t> confirmed;  // see broker::BackupProgress
   std::vector<PlannedTopic> topics;
   std::vector<std::string> problems;
+  bool has_gaps = false;
+
+  bool is_whole() const { return problems.empty() && !has_gaps; }
 };
 
 // Only reads the store. Prints which backup it takes.

@@ -193,9 +193,13 @@ void try_for_topic(RestorePlan& plan, PlannedTopic& topic, FunctionRef<void()> s
 }
 
 void print_planned(RestorePlan& plan, const PlannedTopic& topic) {
+  for (const auto& [number, stored] : topic.stored.partitions)
+    plan.problems.insert(plan.problems.end(), stored.problems.begin(), stored.problems.end());
   for (std::int32_t number = 0; const PlannedLog& log : topic.logs) {
     const TopicPartition name{topic.stored.name, number++};
     for (const std::string& line : log.lines) tools::print_line(name, ": ", line);
+    for (const std::string& gap : log.gaps) tools::print_line(name, ": ", gap);
+    plan.has_gaps |= !log.gaps.empty();
     for (const std::string& problem : log.problems) plan.problems.push_back(concat(name, ": ", problem));
     if (!log.refusal.empty()) throw restore_failure(log.refusal);
   }
@@ -218,6 +222,16 @@ class RestoreRun {
         plan_.topics.empty() || std::ranges::count(plan_.topics, Stage::kServed, &PlannedTopic::stage) > 0;
     if (plan_.cluster.is_zero() || options_.has("topic") || !has_begun) return;
     const Uuid cluster = cluster_of(client_);
+    restore_rights(cluster);
+    if (is_drill_ || cluster.is_zero() || !plan_.is_whole()) return;
+    restored_value(storage::put_verified(
+        store_, concat(storage::backup_root(plan_.cluster), kRestoredInto, '/', cluster), as_bytes("\n")));
+  }
+
+ private:
+  using Stage = PlannedTopic::Stage;
+
+  void restore_rights(const Uuid& cluster) {
     // A repetition must not bring back rights that were removed since.
     if (storage::owner_of(store_, plan_.cluster).value_or(std::nullopt) == cluster) return;
     try {
@@ -230,9 +244,6 @@ class RestoreRun {
           concat("Not all settings of groups, users, quotas and ACLs are restored. ", failure.message()));
     }
   }
-
- private:
-  using Stage = PlannedTopic::Stage;
 
   void check_writable() {
     const std::string key = "barnabas-owners/probe";
@@ -435,7 +446,7 @@ int restore_topics(tools::Arguments arguments) {
     plan.problems.push_back(concat("The restore has stopped. ", failure.message()));
   }
   for (const std::string& problem : plan.problems) tools::print_error_line(problem);
-  return plan.problems.empty() ? EXIT_SUCCESS : EXIT_FAILURE;
+  return plan.is_whole() ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 }  // namespace

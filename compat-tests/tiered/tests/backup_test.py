@@ -19,7 +19,7 @@ from harness.secured import Security
 from harness.waiting import eventually, throughout, wait
 from tiered.health import metric
 from tiered.log import END, Log, settings_for
-from tiered.losses import restore, topics
+from tiered.losses import replace_cluster, restore, topics
 from tiered.relay import Relay
 from tiered.stores import Folder
 
@@ -273,6 +273,30 @@ def test_lost_commits_stay_in_the_store(start):
         committed(log, offset)
         wait_backed_up(log.service)
     assert saved in log.store.objects()
+
+
+def test_missing_commits_are_reported_and_their_backup_is_not_superseded(start):
+    log = start("one", BACKUP).create(UNTIERED).write(4)
+    committed(log, 4)
+    wait_backed_up(log.service)
+    move(start("one", BACKUP), log)
+    for key in log.store.objects("barnabas-backups/"):
+        if "/__consumer_offsets/" in key:
+            log.store.remove(key)
+    assert "commits of some groups are not restored" in restore(log, succeeds=False)
+    wait_backed_up(log.service)
+    assert "several clusters" in restore(log, "--dry-run", succeeds=False)
+
+
+def test_a_topic_that_is_newer_than_the_definitions_returns(start, relay):
+    log = start().create()
+    wait("the topic is defined", lambda: log.name in restore(log, "--dry-run", succeeds=None))
+    own = log.store.objects("barnabas-backups/")[0].split("/")[1]
+    with relay.fault("403", "PUT.*definitions"):
+        newer = Log(log.service, log.store).create().write(12)
+        replace_cluster(start, "one", newer)
+    restore(newer, "--cluster", own)
+    newer.check()
 
 
 def read_all(consumer, count):
