@@ -160,8 +160,10 @@ Result<Buffer, CryptError> Encryptor::encrypt(ByteView batches, const std::share
     if (!batch.crc_is_valid()) return damaged("the batch has a wrong checksum");
     const std::size_t start = out.size();
     append_bytes(out, key ? batch.bytes().first(kBatchHeaderBytes) : batch.bytes());
+    sizes_ = {};
     const auto ciphertext = add_records(batch, out);
     if (!ciphertext) return unexpected(ciphertext.error());
+    sizes_.batch = out.size() - start;
     const bool may_shrink = *ciphertext < (out.size() - start) / 10 * 9;
     if (key) finish_batch(out, start, may_shrink ? batch.codec() : records::Codec::kNone);
   }
@@ -176,6 +178,7 @@ Result<std::size_t, CryptError> Encryptor::add_records(const records::BatchView&
   while (allowance_.has_room_for(std::max(out.size() - start, walk.bytes_read())) &&
          (record = walk.next()) != nullptr) {
     if (record->size_in_bytes > kMaxPlainRecordBytes) break;
+    const std::size_t before = out.size();
     if (!key_) {
       if (has_envelope(*record)) break;
     } else if (!record->value) {
@@ -194,6 +197,7 @@ Result<std::size_t, CryptError> Encryptor::add_records(const records::BatchView&
       sealed.value = value;
       append_record(out, sealed, kEnvelopeMark);
     }
+    sizes_.largest_record = std::max(sizes_.largest_record, kBatchHeaderBytes + out.size() - before);
   }
   allowance_.count(batch, walk, out.size() - start);
   if (walk.fault() == records::RecordFault::kTooLarge) return too_much_to_encrypt();

@@ -22,6 +22,12 @@ namespace barnabas::proxy {
 // The limit for a new record, before its encryption. Stored ones may be larger.
 constexpr std::size_t kMaxPlainRecordBytes = std::size_t{32} << 20;
 
+// Of an encrypted batch without compression.
+struct UnpackedSizes {
+  std::size_t batch = 0;
+  std::size_t largest_record = 0;  // as a batch of its own
+};
+
 // Encrypts the batches of one request. Single-threaded.
 class Encryptor {
  public:
@@ -32,6 +38,8 @@ class Encryptor {
   // read it back decrypted.
   Result<Buffer, CryptError> encrypt(ByteView batches, const std::shared_ptr<DataKey>& key);
   Allowance& allowance() { return allowance_; }
+  // Of the last batch that was encrypted.
+  UnpackedSizes sizes() const { return sizes_; }
 
  private:
   // Returns the size of the values that it has encrypted.
@@ -41,6 +49,7 @@ class Encryptor {
   std::optional<Cipher> cipher_;
   Buffer head_;  // of a value, up to its nonce
   Allowance allowance_;
+  UnpackedSizes sizes_;
 };
 
 // Decrypts the batches of one response. Single-threaded.

@@ -3,33 +3,43 @@
 #include <set>
 #include <utility>
 
+#include "common/logging.h"
+#include "common/once_a_second.h"
 #include "common/strings/text.h"
+#include "proxy/encryption/encrypted_write.h"
 #include "proxy/encryption/envelope.h"
 #include "proxy/encryption/key_ring.h"
+#include "proxy/encryption/size_limits.h"
 #include "proxy/filters/filters.h"
 #include "proxy/filters/record_work.h"
+#include "records/registry_producer.h"
 
 namespace barnabas::proxy {
 namespace {
+
+const Logger encryption_logger("proxy.Encryption");
 
 // The state of one request.
 struct Encryption {
   struct Part {
     std::string_view key;  // empty: the values stay plain
     Result<Buffer, CryptError> batches = {};
+    UnpackedSizes sizes = {};
   };
   std::set<std::string> key_names;  // to which the parts refer
   std::map<RecordsAt, Part> parts;
-  bool has_asked = false, has_encrypted = false;
+  bool has_asked = false, has_encrypted = false, has_limits = false;
 };
 
 class EncryptionFilter final : public Filter {
  public:
-  EncryptionFilter(const FilterSettings& settings, TopicLookup& topics, std::shared_ptr<KeyRing> ring)
+  EncryptionFilter(const FilterSettings& settings, TopicLookup& topics, std::shared_ptr<KeyRing> ring,
+                   const Clock& clock)
       : settings_(settings.encryption),
         prefixes_(settings.prefixes()),
         topics_(topics),
-        ring_(std::move(ring)) {}
+        ring_(std::move(ring)),
+        limits_(std::make_shared<SizeLimits>(clock)) {}
 
   bool begin(FilterContext& context) override { return context.api == protocol::ApiKey::kProduce; }
 
@@ -52,15 +62,18 @@ class EncryptionFilter final : public Filter {
       });
       if (ring_->find_missing(context, resume)) return true;
     }
-    if (state.parts.empty() || std::exchange(state.has_encrypted, true)) return false;
-    return work_.run(context, resume, [&state, &keys](ByteView frame, Allowance allowance) {
+    if (state.parts.empty()) return false;
+    const auto encrypt = [&state, &keys](ByteView frame, Allowance allowance) {
       Encryptor encryptor(allowance);
       for (auto& [at, part] : state.parts) {
         const FoundKey key = part.key.empty() ? FoundKey() : keys.get({std::string(part.key)});
         if (key) part.batches = encryptor.encrypt(at.in(frame), *key);
+        if (key && *key && part.batches) part.sizes = encryptor.sizes();
       }
       return !encryptor.allowance().is_spent();
-    });
+    };
+    if (!std::exchange(state.has_encrypted, true) && work_.run(context, resume, encrypt)) return true;
+    return !std::exchange(state.has_limits, true) && find_limits(context, request, resume);
   }
 
   void on_request(FilterContext& context, Message& request) override {
@@ -78,6 +91,7 @@ class EncryptionFilter final : public Filter {
       if (!key && key.error().is_temporary())
         partitions.for_each([&](const Field& partition) { await_batch(context, name, partition); });
       if (!key) return context.refuse(name, refusal_of(key.error(), topic, *rule));
+      std::map<std::int64_t, std::optional<EncryptedWrite::Plan>> plans;  // by partition
       partitions.keep_if([&](const Field& partition) {
         Payload* const payload = partition["records"].records();
         if (payload == nullptr || payload->empty()) return true;
@@ -88,15 +102,70 @@ class EncryptionFilter final : public Filter {
           return false;
         }
         auto& batches = part->second.batches;
+        if (batches && *key) {
+          const auto [plan, is_new] =
+              plans.emplace(partition["index"].number(), plan_for(topic, part->second, payload->size()));
+          if (!is_new) plan->second.reset();  // the answers could not be told apart
+        }
         if (batches) *payload = Payload::own(std::move(*batches));
         if (!batches) context.refuse_partition(name, partition, refusal_of(batches.error(), topic, *rule));
         return batches.has_value();
+      });
+      partitions.for_each([&](const Field& partition) {
+        auto& plan = plans[partition["index"].number()];
+        const Payload* const payload = partition["records"].records();
+        // The producer of the HTTP endpoint splits a refused batch itself.
+        if (!plan || !context.client->live || payload == nullptr || payload->empty()) return;
+        auto& write = context.notes.get<std::shared_ptr<EncryptedWrite>>();
+        if (!write) write = std::make_shared<EncryptedWrite>(topics_.own_client(), *context.client->live);
+        write->plan(payload, std::move(*plan));
       });
       return partitions.size() == 0 ? Fate::kLeaves : Fate::kStays;
     });
   }
 
  private:
+  bool find_limits(FilterContext& context, Message& request, const Resume& resume) {
+    constexpr std::size_t kMinBytes = 512;  // every topic is expected to take this
+    const auto& parts = context.notes.get<Encryption>().parts;
+    std::map<std::string, std::size_t> largest;
+    visit_names(request, [&](const Name& name) {
+      if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
+      std::size_t bytes = 0;
+      name.item["partition_data"].for_each([&](const Field& partition) {
+        const auto part = parts.find({context, partition});
+        if (part != parts.end()) bytes = std::max(bytes, part->second.sizes.batch);
+      });
+      if (bytes > kMinBytes) largest[name_in_cluster(context, name)] = bytes;
+      return Fate::kStays;
+    });
+    client::Sender* const sender = largest.empty() ? nullptr : topics_.own_client();
+    return sender != nullptr && limits_->find(*sender, largest, context, resume);
+  }
+
+  // Nullopt if the broker's answer needs no attention. A batch that must not or cannot be cut stays whole, so
+  // that the broker refuses it.
+  std::optional<EncryptedWrite::Plan> plan_for(const std::string& topic, const Encryption::Part& part,
+                                               std::size_t plain_bytes) {
+    const records::BatchView batch(*part.batches);
+    // The writers of a schema registry share one id, and rely on the errors about its sequences.
+    if (batch.size_in_bytes() != part.batches->size() || batch.producer_id() == records::kRegistryProducerId)
+      return std::nullopt;
+    const auto known = limits_->of(topic);
+    const std::size_t limit = known.value_or(SizeLimits::kDefaultBytes);
+    const bool has_outgrown =
+        plain_bytes <= limit && std::max(part.sizes.batch, batch.size_in_bytes()) > limit;
+    const bool is_cut = has_outgrown && part.sizes.largest_record <= limit;
+    if (has_outgrown && !is_cut && batch.size_in_bytes() > limit && warning_.is_due()) {
+      encryption_logger.warn("A record for ", topic, " needs ", part.sizes.largest_record,
+                             " bytes after its encryption, but max.message.bytes is ",
+                             known ? "" : "probably ", limit,
+                             ". Raise that setting, or the broker refuses such records");
+    }
+    if (!is_cut && !batch.has_producer_id()) return std::nullopt;
+    return EncryptedWrite::Plan{topic, known, is_cut};
+  }
+
   // Empty if the topic's id is unknown or zero.
   std::string name_in_cluster(const FilterContext& context, const Name& name) const {
     const std::string own = topics_.name_of(context, name).value_or("");
@@ -130,14 +199,16 @@ class EncryptionFilter final : public Filter {
   const std::vector<std::string> prefixes_;
   TopicLookup& topics_;
   const std::shared_ptr<KeyRing> ring_;
+  const std::shared_ptr<SizeLimits> limits_;
+  OnceASecond warning_;
   RecordWork work_{4 << 20};  // what a batch of 1 MB with small records grows to
 };
 
 }  // namespace
 
 FilterPtr make_encryption_filter(const FilterSettings& settings, TopicLookup& topics,
-                                 std::shared_ptr<KeyRing> ring) {
-  return std::make_unique<EncryptionFilter>(settings, topics, std::move(ring));
+                                 std::shared_ptr<KeyRing> ring, const Clock& clock) {
+  return std::make_unique<EncryptionFilter>(settings, topics, std::move(ring), clock);
 }
 
 }  // namespace barnabas::proxy

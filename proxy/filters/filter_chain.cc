@@ -8,6 +8,7 @@
 #include "protocol/header.h"
 #include "protocol/messages/request_header.h"
 #include "protocol/messages/response_header.h"
+#include "proxy/encryption/encrypted_write.h"
 #include "proxy/encryption/key_ring.h"
 #include "proxy/filters/filters.h"
 #include "proxy/frame_layout.h"
@@ -80,7 +81,7 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
   if (validates) filters_.push_back(make_validation_filter(settings_, *topics_));
   if (encrypts) {
     keys_ = std::make_shared<KeyRing>(settings_.encryption.keys_file, clock);
-    filters_.push_back(make_encryption_filter(settings_, *topics_, keys_));
+    filters_.push_back(make_encryption_filter(settings_, *topics_, keys_, clock));
     filters_.push_back(make_decryption_filter(settings_, *topics_, keys_));
   }
   if (has_rules || has_policies)
@@ -174,6 +175,7 @@ Filtered FilterChain::pass_request(FilterContext& context, ByteView frame, const
     if (is_answered) return {Filtered::Kind::kFails};
   }
   if (is_answered) return answer(context, *request, header.correlation_id);
+  if (EncryptedWrite* const write = EncryptedWrite::of(&context)) write->begin(*request);
   return request->is_changed ? with_body(Filtered::Kind::kPasses, head, *request, context) : Filtered();
 }
 

@@ -39,7 +39,7 @@ FilterPtr make_policy_filter(const Policies& policies);
 FilterPtr make_order_filter();
 FilterPtr make_validation_filter(const FilterSettings& settings, TopicLookup& topics);
 FilterPtr make_encryption_filter(const FilterSettings& settings, TopicLookup& topics,
-                                 std::shared_ptr<KeyRing> ring);
+                                 std::shared_ptr<KeyRing> ring, const Clock& clock);
 FilterPtr make_decryption_filter(const FilterSettings& settings, TopicLookup& topics,
                                  std::shared_ptr<KeyRing> ring);
 FilterPtr make_creation_filter(const AccessRules& rules, const Policies& policies, TopicLookup& topics);

@@ -1,0 +1,182 @@
+"""Batches that outgrow max.message.bytes when the proxy encrypts them."""
+import json
+import struct
+import urllib.request
+
+import pytest
+from confluent_kafka import Producer
+
+from guards.encrypted import key_line, read
+from guards.stage import Guard, create, succeed, writing
+from harness.broker import broker_kind
+from harness.codec import frame, parse, varint
+from harness.layouts import TOKEN
+from harness.records import batch_of, crc32c
+from harness.rest import cluster_url
+from harness.waiting import wait
+from harness.wire import Connection
+
+pytestmark = pytest.mark.xdist_group("encryption-size")
+TOO_LARGE, OUT_OF_ORDER, INVALID_RECORD = 10, 45, 87
+SMALL = {"max.message.bytes": "2000"}  # 100 short records fit, but need more than five pieces
+
+
+@pytest.fixture(scope="module")
+def broker(options, tmp_path_factory):
+    settings = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
+                "log.retention.ms": -1}
+    with broker_kind(options.peer)(tmp_path_factory.mktemp("broker"), settings) as started:
+        yield started
+
+
+@pytest.fixture
+def start(broker, tmp_path, stack):
+    (tmp_path / "keys").write_text(key_line("shop.1"))
+    settings = f"encrypt: key=shop\nencryption_keys: {tmp_path}/keys\n"
+    return lambda folder, more="": stack.enter_context(
+        Guard(tmp_path / folder, broker.address, settings + more))
+
+
+@pytest.fixture
+def proxy(start):
+    return start("first")
+
+
+@pytest.fixture
+def client(proxy, stack):
+    return stack.enter_context(Connection(proxy.address))
+
+
+def numbers(first, count):
+    return [b"%04d" % number for number in range(first, first + count)]
+
+
+def numbered(first, count, producer=-1, without_key=None):
+    """A batch whose values are its sequences."""
+    rest = struct.pack(">hiqqqhii", 0, count - 1, 1, 1, producer, min(producer, 0),
+                       -1 if producer < 0 else first, count)
+    for index, value in enumerate(numbers(first, count)):
+        key = b"\1" if index == without_key else b"\2k"
+        record = b"\0\0" + varint(index << 1) + key + b"\x08" + value + b"\0"
+        rest += varint(len(record) << 1) + record
+    return struct.pack(">qiibI", 0, len(rest) + 9, -1, 2, crc32c(rest)) + rest
+
+
+def send(client, topic, *batches):
+    for batch in batches:
+        client.send(frame("Produce", 9, writing(topic, batch), "test"))
+
+
+def answer(client):
+    return parse("Produce", 9, client.receive())["Responses"][0]["PartitionResponses"][0]
+
+
+def produce(client, topic, *batches):
+    """Sends all before it reads. Returns the errors and offsets."""
+    send(client, topic, *batches)
+    return [(one["ErrorCode"], one["BaseOffset"]) for one in (answer(client) for _ in batches)]
+
+
+def new_producer(client):
+    return succeed(client, "InitProducerId", {"TransactionalId": None}, 1)["ProducerId"]
+
+
+def stored(proxy, topic):
+    return [one.value() for one in read(proxy.address, topic)]
+
+
+@pytest.mark.parametrize("settings", [
+    pytest.param({}, marks=pytest.mark.quick), {"acks": 0}, {"acks": 1}, {"compression.type": "lz4"},
+    {"enable.idempotence": True, "compression.type": "zstd"}, {"transactional.id": "size"}], ids=str)
+@pytest.mark.parametrize("size", [20, 1000])
+def test_full_batches_are_stored_once_and_in_order(proxy, client, name, settings, size):
+    create(client, name)
+    values, reports = [b"%0*d" % (size, number) for number in range(20_000)], []
+    producer = Producer({"bootstrap.servers": proxy.address, "linger.ms": 500, **settings})
+    producer.list_topics(name, 30)
+    if "transactional.id" in settings:
+        producer.init_transactions(30)
+        producer.begin_transaction()
+    for value in values:
+        producer.produce(name, value, on_delivery=lambda error, one: reports.append(error or one.offset()))
+    assert producer.flush(60) == 0
+    if "transactional.id" in settings:
+        producer.commit_transaction(30)
+    if settings.get("acks") != 0:
+        assert reports == list(range(len(values)))
+    wait("all are stored", lambda: stored(proxy, name) == values)
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize("more", ["", "name_prefix: red."])
+def test_another_proxy_recognizes_repeated_batches(start, name, more):
+    first, second = start("first", more), start("second", more)
+    with Connection(first.address) as before, Connection(second.address) as after:
+        create(before, name, configs=SMALL)
+        producer = new_producer(before)
+        batches = [numbered(*one, producer) for one in ((0, 1), (1, 100), (101, 100), (201, 1))]
+        for client in (before, after):
+            assert produce(client, name, *batches) == [(0, 0), (0, 1), (0, 101), (0, 201)]
+    assert stored(second, name) == numbers(0, 202)
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize("is_interleaved", [False, True])
+def test_a_batch_continues_after_its_stored_part(proxy, client, name, is_interleaved):
+    create(client, name, configs=SMALL)
+    producer = new_producer(client)
+    assert produce(client, name, numbered(0, 83, producer)) == [(0, 0)]
+    if is_interleaved:
+        assert produce(client, name, numbered(999, 1)) == [(0, 83)]
+    assert produce(client, name, numbered(0, 100, producer)) == [(0, -2**31 if is_interleaved else 0)]
+    assert stored(proxy, name) == numbers(0, 83) + numbers(999, is_interleaved) + numbers(83, 17)
+
+
+@pytest.mark.quick
+def test_a_missing_batch_is_not_acknowledged(proxy, client, name):
+    create(client, name, configs=SMALL)
+    producer = new_producer(client)
+    assert produce(client, name, numbered(0, 1), numbered(100, 100, producer)) == [(0, 0), (0, 1)]
+    missing = [numbered(*one, producer) for one in ((0, 100), (99, 1), (201, 100))]
+    assert produce(client, name, *missing) == [(OUT_OF_ORDER, -1)] * 3
+    assert len(stored(proxy, name)) == 101
+
+
+@pytest.mark.quick
+def test_the_limit_still_applies(proxy, client, name):
+    create(client, name, configs=SMALL)
+    assert produce(client, name, numbered(0, 200), batch_of(1900)) == [(TOO_LARGE, -1)] * 2
+    wait("the record is logged", lambda: f"A record for {name} needs" in proxy.log())
+    assert not stored(proxy, name)
+
+
+def test_a_larger_limit_applies(client, name):
+    create(client, name, configs={"max.message.bytes": "3000000"})
+    assert produce(client, name, batch_of(1_200_000)) == [(0, 0)]
+
+
+def test_a_refused_piece_names_the_record_and_the_stored_part(proxy, client, name):
+    create(client, name, configs={**SMALL, "cleanup.policy": "compact"})
+    send(client, name, numbered(0, 100, without_key=50))
+    refused = answer(client)
+    assert (refused["ErrorCode"], refused["RecordErrors"][0]["BatchIndex"]) == (INVALID_RECORD, 50)
+    assert f"its first {len(stored(proxy, name))} records" in refused["ErrorMessage"]
+
+
+def test_the_second_cluster_gets_all_pieces(start, name, tmp_path):
+    with broker_kind(False)(tmp_path / "other", {"log.retention.ms": -1}) as other:
+        with Connection(start("first", f"compare_with: {other.address}").address) as client:
+            create(client, name, configs=SMALL)
+            assert produce(client, name, numbered(0, 100)) == [(0, 0)]
+            wait("all are copied", lambda: len(read(other.address, name)) == 100)
+
+
+def test_http(proxy, client, name):
+    create(client, name, configs=SMALL)
+    body = "\n".join(json.dumps({"value": {"type": "STRING", "data": one.decode()}})
+                     for one in numbers(0, 100))
+    request = urllib.request.Request(f"{cluster_url(proxy.http)}/topics/{name}/records", body.encode(),
+                                     {"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"})
+    with urllib.request.urlopen(request, timeout=30) as response:
+        response.read()
+    assert stored(proxy, name) == numbers(0, 100)

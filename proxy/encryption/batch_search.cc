@@ -1,0 +1,186 @@
+#include "proxy/encryption/batch_search.h"
+
+#include <algorithm>
+#include <map>
+
+#include "protocol/error_code.h"
+#include "protocol/messages/describe_producers_request.h"
+#include "protocol/messages/describe_producers_response.h"
+#include "protocol/messages/fetch_request.h"
+#include "protocol/messages/fetch_response.h"
+#include "protocol/messages/list_offsets_request.h"
+#include "protocol/messages/list_offsets_response.h"
+#include "protocol/messages/metadata_request.h"
+#include "protocol/messages/metadata_response.h"
+#include "records/batch.h"
+
+namespace barnabas::proxy {
+namespace {
+
+// Reads the log from its end, in windows that double. Its requests keep it alive.
+class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
+ public:
+  BatchSearch(client::Sender& sender, SoughtBatch batch, std::function<void(SearchOutcome)> done)
+      : sender_(sender), batch_(std::move(batch)), done_(std::move(done)) {}
+
+  void begin() {
+    protocol::MetadataRequest request;
+    request.allow_auto_topic_creation = false;
+    request.topics->emplace_back().name = batch_.topic;
+    ask(std::move(request), &BatchSearch::take_leader);
+  }
+
+ private:
+  static constexpr std::int16_t kLastVersionWithNames = 12;
+  static constexpr std::int32_t kFetchBytes = 1 << 20;
+  static constexpr std::size_t kMaxReadBytes = std::size_t{1} << 30;
+
+  template <class Request, class Response>
+  void ask(Request request, void (BatchSearch::*take)(const Response&)) {
+    const auto taken = [self = shared_from_this(), take](const Result<Response, client::Error>& response) {
+      if (!response && self->target_.node < 0) return self->done_(unexpected(SearchFailure::kNoContact));
+      if (!response) return self->fail(response.error().may_pass());
+      ((*self).*take)(*response);
+    };
+    sender_.send(target_,
+                 client::make_call<Response>(
+                     std::move(request),
+                     {.timeout = std::chrono::seconds(5), .max_version = kLastVersionWithNames}, taken));
+  }
+
+  void fail(bool may_pass) {
+    done_(unexpected(may_pass ? SearchFailure::kTemporary : SearchFailure::kLasting));
+  }
+
+  // The first of `items`. Null if the search has failed instead.
+  template <class Item>
+  const Item* checked(const std::vector<Item>* items) {
+    const bool has_item = items != nullptr && !items->empty();
+    if (has_item && items->front().error_code == 0) return &items->front();
+    fail(!has_item ||
+         client::refusal(protocol::error_from_wire(items->front().error_code), "").error().may_pass());
+    return nullptr;
+  }
+  template <class Topic>
+  const auto* partition_in(const std::vector<Topic>& topics) {
+    return checked(topics.empty() ? nullptr : &topics.front().partitions);
+  }
+
+  // From the batch's first record. Sequences have 31 bits and wrap.
+  std::int32_t distance_to(std::int32_t sequence) const {
+    return static_cast<std::int32_t>((std::int64_t{sequence} - batch_.sequence) * 2) / 2;
+  }
+
+  void take_leader(const protocol::MetadataResponse& response) {
+    const auto* known = checked(&response.topics);
+    if (known == nullptr) return;
+    for (const auto& partition : known->partitions)
+      if (partition.partition_index == batch_.partition)
+        target_ = {client::Target::Kind::kNode, partition.leader_id};
+    if (target_.node < 0) return fail(true);
+    protocol::DescribeProducersRequest request;
+    request.topics.emplace_back().name = batch_.topic;
+    request.topics[0].partition_indexes = {batch_.partition};
+    ask(std::move(request), &BatchSearch::take_producers);
+  }
+
+  // A later sequence proves nothing, because a broker lets an unknown producer begin anywhere.
+  void take_producers(const protocol::DescribeProducersResponse& response) {
+    const auto* partition = partition_in(response.topics);
+    if (partition == nullptr) return;
+    const bool may_be_stored = std::ranges::any_of(partition->active_producers, [this](const auto& one) {
+      return one.producer_id == batch_.producer && one.producer_epoch == batch_.epoch &&
+             one.last_sequence >= 0 && distance_to(one.last_sequence) >= 0;
+    });
+    if (!may_be_stored) return finish();
+    ask_offset(-2, &BatchSearch::take_start);
+  }
+
+  void ask_offset(std::int64_t which, void (BatchSearch::*take)(const protocol::ListOffsetsResponse&)) {
+    protocol::ListOffsetsRequest request;
+    request.replica_id = -1;
+    request.topics.emplace_back().name = batch_.topic;
+    auto& partition = request.topics[0].partitions.emplace_back();
+    partition.partition_index = batch_.partition;
+    partition.timestamp = which;
+    ask(std::move(request), take);
+  }
+
+  void take_start(const protocol::ListOffsetsResponse& response) {
+    const auto* partition = partition_in(response.topics);
+    if (partition == nullptr) return;
+    log_start_ = partition->offset;
+    ask_offset(-1, &BatchSearch::take_end);
+  }
+
+  void take_end(const protocol::ListOffsetsResponse& response) {
+    const auto* partition = partition_in(response.topics);
+    if (partition == nullptr) return;
+    log_end_ = from_ = next_ = until_ = partition->offset;
+    read_on();
+  }
+
+  void read_on() {
+    if (next_ >= until_) {
+      if (has_reached_batch_ || from_ <= log_start_) return finish();
+      until_ = from_;
+      next_ = from_ = std::max(log_start_, from_ - (log_end_ - from_) - batch_.count);
+    }
+    if (read_bytes_ > kMaxReadBytes) return fail(false);
+    protocol::FetchRequest request;
+    request.topics.emplace_back().topic = batch_.topic;
+    auto& partition = request.topics[0].partitions.emplace_back();
+    partition.partition = batch_.partition;
+    partition.fetch_offset = next_;
+    partition.partition_max_bytes = kFetchBytes;
+    ask(std::move(request), &BatchSearch::take_records);
+  }
+
+  void take_records(const protocol::FetchResponse& response) {
+    const auto* partition = partition_in(response.responses);
+    if (partition == nullptr) return;
+    const std::int64_t asked = next_;
+    records::BatchSplitter splitter(partition->records ? partition->records->contiguous() : ByteView());
+    for (records::BatchView one; splitter.next(one) == records::SplitOutcome::kBatch;) {
+      next_ = one.next_offset();
+      if (one.is_control() || one.producer_id() != batch_.producer || one.producer_epoch() != batch_.epoch)
+        continue;
+      const std::int32_t first = distance_to(one.base_sequence());
+      const bool is_stamped = one.timestamp_type() == records::TimestampType::kLogAppendTime;
+      has_reached_batch_ |= first <= 0;
+      // Some producers give the sequences of a failed batch to other records.
+      if (first == 0 && !is_stamped && one.base_timestamp() != batch_.first_timestamp) continue;
+      if (first >= 0 && one.last_offset_delta() < batch_.count - first)
+        pieces_[first] = {one.last_offset_delta() + 1, one.base_offset(),
+                          is_stamped ? one.max_timestamp() : -1};
+    }
+    if (next_ <= asked) return fail(true);
+    read_bytes_ += splitter.position();
+    read_on();
+  }
+
+  void finish() {
+    StoredRecords stored;
+    for (const auto& [first, piece] : pieces_)
+      if (first == stored.count) stored.add(piece);
+    done_(stored);
+  }
+
+  client::Sender& sender_;
+  const SoughtBatch batch_;
+  const std::function<void(SearchOutcome)> done_;
+  client::Target target_;
+  std::int64_t log_start_ = 0, log_end_ = 0;
+  std::int64_t from_ = 0, next_ = 0, until_ = 0;  // the window
+  std::size_t read_bytes_ = 0;
+  bool has_reached_batch_ = false;
+  std::map<std::int32_t, StoredRecords> pieces_;  // by the index of their first record in the batch
+};
+
+}  // namespace
+
+void search_batch(client::Sender& sender, SoughtBatch batch, std::function<void(SearchOutcome)> done) {
+  std::make_shared<BatchSearch>(sender, std::move(batch), std::move(done))->begin();
+}
+
+}  // namespace barnabas::proxy

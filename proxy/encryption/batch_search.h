@@ -1,0 +1,42 @@
+// Finds a batch of an idempotent producer, or its pieces, in a log.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "client/sender.h"
+
+namespace barnabas::proxy {
+
+// As the upstream knows it.
+struct SoughtBatch {
+  std::string topic;
+  std::int32_t partition = 0;
+  std::int64_t producer = -1;
+  std::int16_t epoch = -1;
+  std::int32_t sequence = -1, count = 0;
+  std::int64_t first_timestamp = -1;
+};
+
+// The first records of a batch, as far as they are in the log.
+struct StoredRecords {
+  std::int32_t count = 0;
+  std::int64_t offset = -1;  // of the first; -1 unless the others follow it without a gap
+  std::int64_t append_time_ms = -1;
+
+  void add(const StoredRecords& next) {
+    if (count == 0) offset = next.offset;
+    if (next.offset != offset + count) offset = -1;
+    count += next.count;
+    append_time_ms = next.append_time_ms;
+  }
+};
+
+enum class SearchFailure : std::uint8_t { kNoContact, kTemporary, kLasting };
+using SearchOutcome = Result<StoredRecords, SearchFailure>;
+
+// Counts only replicated records. Calls `done` once, on the sender's thread.
+void search_batch(client::Sender& sender, SoughtBatch batch, std::function<void(SearchOutcome)> done);
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,92 @@
+// A Produce request with encrypted batches, between the last filter and the broker. README.md has the rules.
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "protocol/messages/produce_request.h"
+#include "protocol/messages/produce_response.h"
+#include "proxy/encryption/batch_cutter.h"
+#include "proxy/encryption/batch_search.h"
+#include "proxy/filters/filter.h"
+#include "proxy/message_frame.h"
+
+namespace barnabas::proxy {
+
+// Sends batches that have outgrown their topic's limit in pieces, and makes one response of the broker's.
+// Belongs to the connection's thread. Frames include their length.
+class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
+ public:
+  struct Plan {
+    std::string topic;                 // its name in the upstream
+    std::optional<std::size_t> limit;  // nullopt: the batch is cut only after the broker has refused it
+    bool is_cut = false;
+  };
+  struct Step {
+    enum class Kind : std::uint8_t {
+      kWaits,   // call again with the same frame after `resume`
+      kSends,   // `frame` is the next request for the broker
+      kAnswers  // `frame` replaces the response, unless it is empty
+    };
+    Kind kind = Kind::kAnswers;
+    Buffer frame = {};
+  };
+
+  // The write of a request, or null if it needs none.
+  static EncryptedWrite* of(FilterContext* context);
+
+  // `own_client` may be null. `client` outlives the calls of this object.
+  EncryptedWrite(client::Sender* own_client, const LiveConnection& client)
+      : own_client_(own_client), client_(client) {}
+
+  // `batch` is a field of the request. Later filters may change its content.
+  void plan(const Payload* batch, Plan plan) { plans_[batch] = std::move(plan); }
+  // After the filters: leaves only the first pieces in the request.
+  void begin(Message& request);
+  // The size of the batches that are cut. Unless it is 0, later requests must wait for the last step.
+  std::size_t held_bytes() const { return held_bytes_; }
+  // If batches are cut, call it with the encoded request.
+  void note_sent(ByteView frame);
+  // The client expects no response, although the broker sends one.
+  bool is_silent() const { return is_silent_; }
+  // An error ends the connection.
+  Result<Step, std::string> take_response(ByteView frame, const Resume& resume);
+
+ private:
+  using Answer = protocol::ProduceResponse::PartitionProduceResponse;
+  struct Batch {
+    SoughtBatch sought;
+    Uuid topic_id;  // zero if the request has names
+    bool has_limit = false;
+    std::unique_ptr<BatchCutter> cutter;  // null: it stays whole
+    bool is_whole = true;                 // in the current request
+    std::int32_t sent = 0;                // records in the current request; 0 after the last one
+    StoredRecords stored;
+    std::optional<SearchOutcome> found;  // set by another thread while is_searching_
+  };
+
+  static Payload next_piece(Batch& batch);
+  static Answer* answer_for(const Batch& batch, protocol::ProduceResponse& response);
+  bool searches(Batch& batch, const Answer& answer, const Resume& resume);
+  // Returns whether another piece follows. Otherwise `answer` becomes that for the whole batch.
+  bool advance(Batch& batch, Answer& answer) const;
+  std::int64_t unknown_offset() const;
+  Result<Step, std::string> conclude();
+
+  client::Sender* const own_client_;
+  const LiveConnection& client_;
+  std::map<const Payload*, Plan> plans_;
+  std::vector<Batch> batches_;
+  std::int16_t version_ = 0;
+  std::size_t held_bytes_ = 0;
+  bool is_silent_ = false;
+  std::atomic<bool> is_searching_ = false;
+  Framed<protocol::RequestHeader, protocol::ProduceRequest> request_;  // without topics
+  std::optional<Framed<protocol::ResponseHeader, protocol::ProduceResponse>> merged_;
+};
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,42 @@
+// The max.message.bytes of the upstream's topics.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "client/sender.h"
+#include "common/clock.h"
+#include "common/mutex.h"
+#include "proxy/filters/filter.h"
+
+namespace barnabas::proxy {
+
+// Any thread. Lookups keep it alive. Topics have their names in the upstream.
+class SizeLimits : public std::enable_shared_from_this<SizeLimits> {
+ public:
+  static constexpr std::size_t kDefaultBytes = 1'048'588;
+
+  explicit SizeLimits(const Clock& clock) : clock_(clock) {}
+
+  // Nullopt if the upstream has not said.
+  std::optional<std::size_t> of(const std::string& topic) const;
+  // Renews the limits that are old. `batches` has the size of the largest batch for each topic. Returns as
+  // Filter::waits() does; a topic in steady use never waits.
+  bool find(client::Sender& sender, const std::map<std::string, std::size_t>& batches, FilterContext& context,
+            const Resume& resume);
+
+ private:
+  struct Limit {
+    std::optional<std::size_t> bytes;
+    std::int64_t asked_ms = 0, answered_ms = 0;
+    bool has_warned = false;
+  };
+
+  const Clock& clock_;
+  mutable Mutex mutex_;
+  std::map<std::string, Limit> limits_ GUARDED_BY(mutex_);
+};
+
+}  // namespace barnabas::proxy

@@ -1,0 +1,44 @@
+#include "proxy/encryption/batch_cutter.h"
+
+#include <gtest/gtest.h>
+
+#include "proxy/encryption/batch_search.h"
+#include "records/batch_builder.h"
+
+namespace barnabas::proxy {
+namespace {
+
+TEST(BatchCutterTest, PiecesFitAndContinueTheSequencesAcrossTheirWrap) {
+  records::BatchOptions options;
+  options.producer_id = 7;
+  options.base_sequence = INT32_MAX - 3;
+  options.transactional = true;
+  records::BatchBuilder builder(options);
+  const Buffer value(200);
+  for (int index = 0; index < 10; ++index) builder.add(1000 + index, std::nullopt, ByteView(value));
+  BatchCutter cutter(Payload::own(builder.build()), 1000);
+  for (const std::int32_t first : {0, 4, 8, 5}) {
+    const Buffer bytes = cutter.cut(first);
+    const records::BatchView piece(bytes);
+    EXPECT_LE(bytes.size(), 1000u);
+    EXPECT_EQ(piece.count(), first == 8 ? 2 : 4);
+    EXPECT_EQ(piece.base_sequence(), first == 0 ? INT32_MAX - 3 : first - 4);
+    EXPECT_EQ(piece.base_timestamp(), 1000 + first);
+    EXPECT_EQ(piece.producer_id(), 7);
+    EXPECT_TRUE(piece.is_transactional());
+  }
+}
+
+TEST(StoredRecordsTest, HaveNoOffsetAfterAnotherWriterCameBetween) {
+  StoredRecords stored;
+  stored.add({3, 10});
+  stored.add({2, 13});
+  EXPECT_EQ(stored.offset, 10);
+  stored.add({2, 16});
+  stored.add({2, 18});
+  EXPECT_EQ(stored.offset, -1);
+  EXPECT_EQ(stored.count, 9);
+}
+
+}  // namespace
+}  // namespace barnabas::proxy
