@@ -23,6 +23,7 @@ OPTIONS: dict[str, tuple[dict[str, Any], str]] = {
     "--regenerate": (FLAG, "writes docs/routes.md and docs/metrics.md"),
     # Clients and tools.
     "--group-protocol": ({**SEVERAL, "choices": ["classic", "consumer"]}, "of librdkafka's suite"),
+    "--encrypt": (FLAG, "librdkafka's suite runs through a proxy that encrypts all topics"),
     "--mixed": (FLAG, "every second broker is Apache Kafka's"),
     "--protocol": ({"choices": ["SSL", "SASL_PLAINTEXT", "SASL_SSL"]}, "of clients and brokers"),
     "--mechanism": ({"default": "PLAIN"}, "of SASL"),

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from guards.encrypted import key_line
 from harness.broker import Broker, Kafka, Settings
 from harness.layouts import Service, add_proxy, running
 from harness.nodes import new_nodes, start_all
@@ -83,6 +84,7 @@ class Setup:
     proxy: bool = False
     against: str | None = None
     port: int | None = None
+    encrypt: bool = False
 
     @property
     def brokers(self) -> int:
@@ -132,6 +134,11 @@ class Setup:
             else:
                 settings = self.settings(scenario, self.brokers)
                 service = stack.enter_context(running(self.layout, folder, settings))
+            if self.encrypt:
+                assert not service.proxy, "--encrypt needs a layout without a proxy"
+                keys = folder / "keys.properties"
+                keys.write_text(key_line("suite.1"))
+                add_proxy(service, "--encrypt", "key=suite", "--encryption-keys", str(keys))
             if self.proxy and not service.proxy:
                 add_proxy(service)
             yield service

@@ -29,7 +29,7 @@ def chosen(layout, options):
     """The setup that the options describe. With --port, each process takes the next ten ports."""
     worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
     return Setup(layout, options.nodes, options.mixed, options.protocol, options.mechanism, options.session,
-                 options.proxy, options.against, options.port and options.port + 10 * worker)
+                 options.proxy, options.against, options.port and options.port + 10 * worker, options.encrypt)
 
 
 @pytest.fixture
