@@ -38,6 +38,8 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
   template <class Request, class Response>
   void ask(Request request, void (BatchSearch::*take)(const Response&)) {
     const auto taken = [self = shared_from_this(), take](const Result<Response, client::Error>& response) {
+      // A proxy stops its own client before it has answered its last requests.
+      if (!response && response.error().kind == client::Error::Kind::kStopped) return self->fail(true);
       if (!response && self->target_.node < 0) return self->done_(unexpected(SearchFailure::kNoContact));
       if (!response) return self->fail(response.error().may_pass());
       ((*self).*take)(*response);

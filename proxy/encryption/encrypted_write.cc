@@ -44,12 +44,13 @@ void EncryptedWrite::begin(Message& request) {
                       .count = whole.count(),
                       .first_timestamp = whole.base_timestamp()};
       if (version_ >= kFirstWithIds && name.id != nullptr) batch.topic_id = *name.id;
+      batch.shown_producer = plan.producer;
       batch.has_limit = plan.limit.has_value();
       batch.sent = whole.count();
       if (!plan.is_cut) return;
       held_bytes_ += payload->size();
       batch.cutter = std::make_unique<BatchCutter>(*payload, plan.limit.value_or(SizeLimits::kDefaultBytes));
-      if (plan.limit) *payload = next_piece(batch);
+      if (plan.limit && payload->size() > *plan.limit) *payload = next_piece(batch);
     });
     return Fate::kStays;
   });
@@ -66,6 +67,8 @@ Payload EncryptedWrite::next_piece(Batch& batch) {
   Buffer piece = batch.cutter->cut(batch.stored.count);
   batch.is_whole = false;
   batch.sent = records::BatchView(piece).count();
+  // The base timestamp of the whole batch need not be that of its first record.
+  if (batch.stored.count == 0) batch.sought.first_timestamp = records::BatchView(piece).base_timestamp();
   return Payload::own(std::move(piece));
 }
 
@@ -118,6 +121,12 @@ bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
     }
   } else {
     if (stored.count == 0) return false;
+    // After MESSAGE_TOO_LARGE, Java repeats the same records in smaller batches.
+    if (batch.shown_producer >= 0 && !protocol::is_retriable(code) && code != ErrorCode::kMessageTooLarge) {
+      const SoughtBatch& failed = batch.sought;
+      client_.lasting_notes->get<SpentSequences>().add(
+          {failed.topic, failed.partition, batch.shown_producer, failed.epoch}, failed.sequence);
+    }
     for (auto& record : answer.record_errors) record.batch_index += stored.count;
     if (code == ErrorCode::kNotEnoughReplicas)
       answer.error_code = protocol::wire(ErrorCode::kNotEnoughReplicasAfterAppend);
@@ -136,7 +145,7 @@ bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
 // Java takes -1 for unknown. librdkafka adds each record's index even to that, so the sums must stay
 // negative.
 std::int64_t EncryptedWrite::unknown_offset() const {
-  return client_.names().software_name == "apache-kafka-java" ? -1 : INT32_MIN;
+  return client_.live->names().software_name == "apache-kafka-java" ? -1 : INT32_MIN;
 }
 
 Result<EncryptedWrite::Step, std::string> EncryptedWrite::take_response(ByteView frame,

@@ -12,6 +12,7 @@
 #include "protocol/messages/produce_response.h"
 #include "proxy/encryption/batch_cutter.h"
 #include "proxy/encryption/batch_search.h"
+#include "proxy/encryption/spent_sequences.h"
 #include "proxy/filters/filter.h"
 #include "proxy/message_frame.h"
 
@@ -25,6 +26,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
     std::string topic;                 // its name in the upstream
     std::optional<std::size_t> limit;  // nullopt: the batch is cut only after the broker has refused it
     bool is_cut = false;
+    std::int64_t producer = -1;  // as the client knows it
   };
   struct Step {
     enum class Kind : std::uint8_t {
@@ -40,7 +42,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   static EncryptedWrite* of(FilterContext* context);
 
   // `own_client` may be null. `client` outlives the calls of this object.
-  EncryptedWrite(client::Sender* own_client, const LiveConnection& client)
+  EncryptedWrite(client::Sender* own_client, const Client& client)
       : own_client_(own_client), client_(client) {}
 
   // `batch` is a field of the request. Later filters may change its content.
@@ -61,6 +63,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   struct Batch {
     SoughtBatch sought;
     Uuid topic_id;  // zero if the request has names
+    std::int64_t shown_producer = -1;
     bool has_limit = false;
     std::unique_ptr<BatchCutter> cutter;  // null: it stays whole
     bool is_whole = true;                 // in the current request
@@ -78,7 +81,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   Result<Step, std::string> conclude();
 
   client::Sender* const own_client_;
-  const LiveConnection& client_;
+  const Client& client_;
   std::map<const Payload*, Plan> plans_;
   std::vector<Batch> batches_;
   std::int16_t version_ = 0;

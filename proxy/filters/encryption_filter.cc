@@ -103,6 +103,12 @@ class EncryptionFilter final : public Filter {
         }
         auto& batches = part->second.batches;
         if (batches && *key) {
+          if (is_spent(context, topic, partition["index"].number(), records::BatchView(*batches))) {
+            context.refuse_partition(name, partition,
+                                     {protocol::ErrorCode::kOutOfOrderSequenceNumber,
+                                      "A part of a failed batch is stored. The producer needs a new epoch."});
+            return false;
+          }
           const auto [plan, is_new] =
               plans.emplace(partition["index"].number(), plan_for(topic, part->second, payload->size()));
           if (!is_new) plan->second.reset();  // the answers could not be told apart
@@ -117,7 +123,7 @@ class EncryptionFilter final : public Filter {
         // The producer of the HTTP endpoint splits a refused batch itself.
         if (!plan || !context.client->live || payload == nullptr || payload->empty()) return;
         auto& write = context.notes.get<std::shared_ptr<EncryptedWrite>>();
-        if (!write) write = std::make_shared<EncryptedWrite>(topics_.own_client(), *context.client->live);
+        if (!write) write = std::make_shared<EncryptedWrite>(topics_.own_client(), *context.client);
         write->plan(payload, std::move(*plan));
       });
       return partitions.size() == 0 ? Fate::kLeaves : Fate::kStays;
@@ -125,6 +131,14 @@ class EncryptionFilter final : public Filter {
   }
 
  private:
+  static bool is_spent(const FilterContext& context, const std::string& topic, std::int64_t partition,
+                       const records::BatchView& batch) {
+    const auto* spent = context.client->lasting_notes->find<SpentSequences>();
+    return spent != nullptr &&
+           spent->contains({topic, partition, batch.producer_id(), batch.producer_epoch()},
+                           batch.base_sequence());
+  }
+
   bool find_limits(FilterContext& context, Message& request, const Resume& resume) {
     constexpr std::size_t kMinBytes = 512;  // every topic is expected to take this
     const auto& parts = context.notes.get<Encryption>().parts;
@@ -163,7 +177,7 @@ class EncryptionFilter final : public Filter {
                              ". Raise that setting, or the broker refuses such records");
     }
     if (!is_cut && !batch.has_producer_id()) return std::nullopt;
-    return EncryptedWrite::Plan{topic, known, is_cut};
+    return EncryptedWrite::Plan{topic, known, is_cut, batch.producer_id()};
   }
 
   // Empty if the topic's id is unknown or zero.

@@ -40,5 +40,18 @@ TEST(StoredRecordsTest, HaveNoOffsetAfterAnotherWriterCameBetween) {
   EXPECT_EQ(stored.count, 9);
 }
 
+TEST(BatchSearchTest, AStoppingProxyLetsTheProducerTryAgain) {
+  struct Stopped : client::Sender {
+    void send(client::Target, std::unique_ptr<client::Call> call) override {
+      call->fail({client::Error::Kind::kStopped, ""});
+    }
+    void after(std::chrono::milliseconds, client::Callback<void>) override {}
+  } sender;
+  SearchOutcome outcome;
+  search_batch(sender, {}, [&](SearchOutcome found) { outcome = found; });
+  ASSERT_FALSE(outcome);
+  EXPECT_EQ(outcome.error(), SearchFailure::kTemporary);
+}
+
 }  // namespace
 }  // namespace barnabas::proxy

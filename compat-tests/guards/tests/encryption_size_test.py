@@ -1,4 +1,5 @@
 """Batches that outgrow max.message.bytes when the proxy encrypts them."""
+import gzip
 import json
 import struct
 import urllib.request
@@ -6,11 +7,11 @@ import urllib.request
 import pytest
 from confluent_kafka import Producer
 
-from guards.encrypted import key_line, read
+from guards.encrypted import fetch, key_line, read
 from guards.stage import Guard, create, succeed, writing
 from harness.broker import broker_kind
 from harness.codec import frame, parse, varint
-from harness.layouts import TOKEN
+from harness.layouts import AUTHORIZER, TOKEN
 from harness.records import batch_of, crc32c
 from harness.rest import cluster_url
 from harness.waiting import wait
@@ -51,13 +52,13 @@ def numbers(first, count):
     return [b"%04d" % number for number in range(first, first + count)]
 
 
-def numbered(first, count, producer=-1, without_key=None):
-    """A batch whose values are its sequences."""
-    rest = struct.pack(">hiqqqhii", 0, count - 1, 1, 1, producer, min(producer, 0),
+def numbered(first, count, producer=-1, without_key=None, epoch=0):
+    """A batch whose values are its sequences. No record has the base timestamp."""
+    rest = struct.pack(">hiqqqhii", 0, count - 1, 1, 2, producer, -1 if producer < 0 else epoch,
                        -1 if producer < 0 else first, count)
     for index, value in enumerate(numbers(first, count)):
         key = b"\1" if index == without_key else b"\2k"
-        record = b"\0\0" + varint(index << 1) + key + b"\x08" + value + b"\0"
+        record = b"\0\2" + varint(index << 1) + key + b"\x08" + value + b"\0"
         rest += varint(len(record) << 1) + record
     return struct.pack(">qiibI", 0, len(rest) + 9, -1, 2, crc32c(rest)) + rest
 
@@ -161,6 +162,50 @@ def test_a_refused_piece_names_the_record_and_the_stored_part(proxy, client, nam
     refused = answer(client)
     assert (refused["ErrorCode"], refused["RecordErrors"][0]["BatchIndex"]) == (INVALID_RECORD, 50)
     assert f"its first {len(stored(proxy, name))} records" in refused["ErrorMessage"]
+
+
+@pytest.mark.quick
+def test_other_records_are_not_taken_for_the_pieces_of_a_failed_batch(proxy, client, name):
+    create(client, name, configs={**SMALL, "cleanup.policy": "compact"})
+    producer = new_producer(client)
+    batches = numbered(0, 100, producer, without_key=30), numbered(0, 100, producer)
+    assert [code for code, _ in produce(client, name, *batches)] == [INVALID_RECORD, OUT_OF_ORDER]
+    count = len(stored(proxy, name))
+    assert produce(client, name, numbered(0, 100, producer, epoch=1)) == [(0, count)]
+
+
+@pytest.mark.parametrize("codec", ["producer", "uncompressed"])
+def test_a_batch_that_fits_with_compression_stays_whole(broker, proxy, client, name, codec):
+    create(client, name, configs={"max.message.bytes": "8000", "compression.type": codec})
+    plain = numbered(0, 100)
+    rest = b"\0\1" + plain[23:61] + gzip.compress(plain[61:])
+    packed = struct.pack(">qiibI", 0, len(rest) + 9, -1, 2, crc32c(rest)) + rest
+    assert produce(client, name, packed) == [(0, 0)]
+    with Connection(broker.address) as direct:
+        (count,) = struct.unpack_from(">i", fetch(direct, name)[0][1], 57)
+    assert (count == 100) == (codec == "producer")
+    assert stored(proxy, name) == numbers(0, 100)
+
+
+def test_a_proxy_that_may_only_write(name, tmp_path, stack):
+    settings = {**AUTHORIZER, "super.users": "User:admin", "allow.everyone.if.no.acl.found": "true",
+                "log.retention.ms": -1}
+    upstream = stack.enter_context(broker_kind(False)(tmp_path / "broker", settings))
+    direct = stack.enter_context(Connection(upstream.address))
+    create(direct, name)
+    succeed(direct, "CreateAcls", {"Creations": [
+        {"ResourceType": 2, "ResourceName": name, "ResourcePatternType": 3, "Principal": "User:ANONYMOUS",
+         "Host": "*", "Operation": 4, "PermissionType": 3}]})
+    wait("reading is forbidden", lambda: fetch(direct, name)[0][0])
+    (tmp_path / "keys").write_text(key_line("shop.1"))
+    rules = f"encrypt: key=shop\nencryption_keys: {tmp_path}/keys\n"
+    with Guard(tmp_path / "proxy", upstream.address, rules) as guard, Connection(guard.address) as client:
+        producer = new_producer(client)
+        full, later = numbered(0, 9000, producer), [numbered(9000 + one, 1, producer) for one in range(5)]
+        assert produce(client, name, full, *later[:4]) == [(0, 0)] + [(0, 9000 + one) for one in range(4)]
+        # The broker still remembers the second piece, and then neither.
+        assert produce(client, name, full, later[4], full) == [(0, -2**31), (0, 9004), (OUT_OF_ORDER, -1)]
+        wait("the right is named", lambda: "DescribeConfigs" in guard.log())
 
 
 def test_the_second_cluster_gets_all_pieces(start, name, tmp_path):

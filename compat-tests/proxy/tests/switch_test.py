@@ -274,6 +274,12 @@ def test_a_tenant_with_encryption_and_a_target_with_logins(old, stack, tmp_path)
     assert producer.flush(20) == 0
     assert [(one.offset(), one.value()) for one in read_all(alice)] == [(1, b"secret 1"), (2, b"secret 2")]
     assert [b"secret" in one.value() for one in read_all(direct, "red.orders")] == [False, False]
+    values, offsets = [b"%01000d" % number for number in range(1000)], []  # these need pieces
+    with_full_batches = Producer(alice | {"enable.idempotence": True, "linger.ms": 500})
+    for value in values:
+        with_full_batches.produce("orders", value, on_delivery=lambda _, one: offsets.append(one.offset()))
+    assert (with_full_batches.flush(20), offsets) == (0, list(range(3, 1003)))
+    assert [one.value() for one in read_all(alice)[2:]] == values
 
 
 def test_a_reload_with_other_servers_says_so(proxy, old, new):
