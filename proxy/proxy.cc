@@ -264,6 +264,7 @@ std::string Proxy::replace(std::size_t index, const ClusterSettings& settings) {
   if (!cluster && before) cluster = open(*before);
   if (!cluster) return error;
   (*cluster)->brokers().restore(brokers);
+  if (before) (*cluster)->filters()->inherit_keys(*clusters()[index]->filters());
   if (!before) settings_.clusters.emplace_back();
   if (error.empty()) settings_.clusters[index] = settings;
   ClusterPtr retired;  // is not destroyed under the lock

@@ -100,6 +100,7 @@ void VirtualCluster::take(FilterSettings wanted) {
   const Clock& clock = *resources_.clock;
   auto chain = std::make_shared<FilterChain>(settings_.name, std::move(wanted), faults_, traces_, clock,
                                              OwnClient(), filters().get(), settings_.switch_state);
+  chain->try_keys();
   resources_.threads->run_blocking(work::kMaintenance,
                                    [unused = filters_.replace(std::move(chain), clock.monotonic_ns())] {});
 }
@@ -185,6 +186,7 @@ std::string VirtualCluster::open_broker(std::uint16_t port) {
 }
 
 void VirtualCluster::start() {
+  filters()->try_keys();
   follow_brokers();
   const MutexLock lock(mutex_);
   started_ = true;

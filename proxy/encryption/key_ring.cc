@@ -54,7 +54,7 @@ std::optional<FoundKey> KeyRing::known(const KeyId& id) const {
   if (!entry) return std::nullopt;
   const std::int64_t now_ms = clock_.monotonic_ms();
   const bool is_due = entry->generation != generation_ || now_ms - entry->asked_ms >= kVersionMs;
-  if (id.wrapped.empty() && is_due && now_ms >= down_until_ms_) return std::nullopt;
+  if ((id.wrapped.empty() || !entry->is_confirmed) && is_due && now_ms >= down_until_ms_) return std::nullopt;
   return std::move(entry->key);
 }
 
@@ -64,6 +64,52 @@ void KeyRing::remember(const KeyId& id, const Known& entry) {
   if (known_.size() >= kMaxKnown && !known_.contains(id))
     known_.erase(std::ranges::min_element(known_, {}, [](const auto& one) { return one.second.until_ms; }));
   known_.insert_or_assign(id, entry);
+}
+
+void KeyRing::inherit(const KeyRing& earlier) {
+  if (vault_.empty() || vault_ != earlier.vault_) return;
+  std::map<KeyId, Known> entries;
+  {
+    const SharedLock lock(earlier.mutex_);
+    entries = earlier.known_;
+  }
+  for (auto& [id, entry] : entries) {
+    entry.generation = generation_ - 1;
+    entry.is_confirmed = false;
+    if (entry.key) remember(id, entry);
+  }
+}
+
+void KeyRing::try_keys(const std::vector<EncryptRule>& rules) {
+  if (vault_.empty()) return;  // check_keys() has checked a file
+  thread_.run([this, rules] {
+    const auto service = open_key_service(keys_file_);
+    const std::int64_t deadline_ms = clock_.monotonic_ms() + kTrialMs;
+    std::set<std::string> tried;
+    for (const EncryptRule& rule : rules) {
+      const std::int64_t now_ms = clock_.monotonic_ms();
+      if (is_stopping_ || now_ms >= deadline_ms || now_ms < down_until_ms_) return;
+      // The key of an invented topic does not exist, but the answer shows whether Vault accepts the token.
+      std::string topic = rule.topic;
+      std::ranges::replace(topic, '*', 'x');
+      const std::string name = rule.key_for(topic);
+      if (!is_key_name(name) || !tried.insert(name).second) continue;
+      if (const FoundKey key = ask(service, {name}); !key && (name == rule.key || key.error().is_temporary()))
+        key_ring_logger.warn("Cannot use the key ", name, " of ", keys_file_, " for '", rule.text,
+                             "': ", key.error().reason);
+    }
+  });
+}
+
+FoundKey KeyRing::ask(const Result<KeyService, std::string>& service, const KeyId& id) {
+  const std::int64_t start_ms = clock_.monotonic_ms();
+  FoundKey key = service ? (*service)(id) : crypt_error(CryptError::Kind::kKeyDelayed, service.error());
+  is_service_up_ = key || !key.error().is_temporary();
+  // A service that hangs delays the other requests of a connection for less than half of the time.
+  const std::int64_t end_ms = clock_.monotonic_ms();
+  if (!key && key.error().kind == CryptError::Kind::kServiceDown)
+    down_until_ms_ = end_ms + kFailureMs + (end_ms - start_ms);
+  return key;
 }
 
 void KeyRing::want(MessageKeys& keys, const KeyId& id) const {
@@ -99,12 +145,14 @@ void KeyRing::look_up(MessageKeys& keys, std::int64_t deadline_ms) {
     const std::int64_t start_ms = clock_.monotonic_ms();
     if (is_stopping_ || start_ms >= deadline_ms || start_ms < down_until_ms_) continue;
     if (!service) service.emplace(open_key_service(keys_file_));
-    const FoundKey key =
-        *service ? (**service)(id) : crypt_error(CryptError::Kind::kKeyDelayed, service->error());
+    const FoundKey key = ask(*service, id);
     Known entry{key, clock_.monotonic_ms() + (key ? kKeyMs : kFailureMs)};
-    if (auto earlier = id.wrapped.empty() ? held(id) : std::nullopt;
-        earlier && earlier->key && stays_in_use(**earlier->key, key, *service ? &**service : nullptr))
+    if (auto earlier = held(id);
+        earlier && earlier->key &&
+        (id.wrapped.empty() ? stays_in_use(**earlier->key, key, *service ? &**service : nullptr)
+                            : !key && key.error().is_temporary()))
       entry = std::move(*earlier);
+    entry.is_confirmed |= key.has_value();
     entry.asked_ms = start_ms;
     entry.generation = generation;
     remember(id, entry);
@@ -115,10 +163,6 @@ void KeyRing::look_up(MessageKeys& keys, std::int64_t deadline_ms) {
     }
     if (warning_.is_due())
       key_ring_logger.warn("Cannot use the key ", id.master, " of ", keys_file_, ": ", key.error().reason);
-    // A service that hangs delays the other requests of a connection for less than half of the time.
-    const std::int64_t end_ms = clock_.monotonic_ms();
-    if (key.error().kind == CryptError::Kind::kServiceDown)
-      down_until_ms_ = end_ms + kFailureMs + (end_ms - start_ms);
   }
 }
 

@@ -32,6 +32,14 @@ class KeyRing {
   KeyRing(std::string keys_file, const Clock& clock) : keys_file_(std::move(keys_file)), clock_(clock) {}
   ~KeyRing() { is_stopping_ = true; }
 
+  // Takes over the data keys if both rings have the same Vault. The first use of each asks Vault again, so
+  // they only bridge a failure.
+  void inherit(const KeyRing& earlier);
+  // Asks Vault for the keys of the rules in the background, and logs each failure.
+  void try_keys(const std::vector<EncryptRule>& rules);
+  // False if the last lookup got no definite answer.
+  bool is_service_up() const { return is_service_up_; }
+
   // Adds the key to those that are found or missing.
   void want(MessageKeys& keys, const KeyId& id) const;
   // Looks up the missing keys of the context's MessageKeys, and returns as Filter::waits() does.
@@ -49,13 +57,15 @@ class KeyRing {
   // A message does without further keys, and its client tries again.
   static constexpr std::size_t kMaxMissing = 1000;
   static constexpr std::int64_t kLookupMs = 5000;
+  static constexpr std::int64_t kTrialMs = 1000;  // lookups wait for try_keys()
 
   struct Known {
     FoundKey key;
     std::int64_t until_ms = 0;
-    // Of the last question about the version; only for the key of new records.
+    // Of the last question about the version; only for the key of new records, and unconfirmed ones.
     std::int64_t asked_ms = 0;
     std::uint64_t generation = 0;
+    bool is_confirmed = true;  // by the key service, to this ring
   };
 
   // Nullopt if the key is unknown, too old or used up.
@@ -64,14 +74,17 @@ class KeyRing {
   std::optional<FoundKey> known(const KeyId& id) const;
   void remember(const KeyId& id, const Known& entry);
   void look_up(MessageKeys& keys, std::int64_t deadline_ms);
+  // Also notes the state of the service.
+  FoundKey ask(const Result<KeyService, std::string>& service, const KeyId& id);
 
   const std::string keys_file_;
+  const std::string vault_ = vault_named_in(keys_file_);
   const Clock& clock_;
   mutable SharedMutex mutex_;
   std::map<KeyId, Known> known_ GUARDED_BY(mutex_);
   std::atomic<std::int64_t> down_until_ms_ = INT64_MIN;
   std::atomic<std::uint64_t> generation_ = 0;
-  std::atomic<bool> is_stopping_ = false;
+  std::atomic<bool> is_stopping_ = false, is_service_up_ = true;
   OnceASecond warning_;
   WorkQueue thread_{work::kProxyKeys};  // last, so that its tasks end first
 };

@@ -40,6 +40,12 @@ Result<KeyService, std::string> open_key_service(const std::string& path) {
   return read_key_service(path, {});
 }
 
+std::string vault_named_in(const std::string& path) {
+  if (!read_file_bytes(path, FileKind::kRegular)) return {};
+  const auto settings = SettingsReader::read(path);
+  return settings ? std::string((*settings)("vault.url").value_or("")) : std::string();
+}
+
 std::string check_keys(const EncryptionSettings& settings) {
   if (!settings.is_active()) return {};
   const auto service = read_key_service(settings.keys_file, settings.rules);

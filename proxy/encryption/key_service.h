@@ -15,6 +15,8 @@ using KeyService = std::function<FoundKey(const KeyId&)>;
 
 // Reads the file, and sends no request. The error names the file.
 Result<KeyService, std::string> open_key_service(const std::string& path);
+// The vault.url of the file; empty if it has none.
+std::string vault_named_in(const std::string& path);
 // Also checks that a file with keys has those that the rules name. Returns an error or an empty string.
 std::string check_keys(const EncryptionSettings& settings);
 

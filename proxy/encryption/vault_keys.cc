@@ -75,12 +75,13 @@ Result<KeyService, std::string> open_vault_keys(const SettingsReader& settings) 
   const std::string token(trim(settings("vault.token").value_or("")));
   if (!is_vault_word(token)) return unexpected("vault.token is missing, or is not a token");
   // Unlike X-Vault-Token, this header does not follow a redirect to another server.
-  http::ClientRequest request{
-      .url = url,
-      .method = "POST",
-      .headers = {{"Authorization", "Bearer " + token}, {"Content-Type", "application/json"}},
-      .timeout = std::chrono::seconds(5),
-      .most_body_bytes = 64 * 1024};
+  http::ClientRequest request{.url = url,
+                              .method = "POST",
+                              .headers = {{"Authorization", "Bearer " + token},
+                                          {"Content-Type", "application/json"},
+                                          {"X-Vault-Request", "true"}},
+                              .timeout = std::chrono::seconds(5),
+                              .most_body_bytes = 64 * 1024};
   if (is_secure) {
     auto tls =
         security::RenewedTls::for_client([read = security::read_tls_settings(settings)] { return read; });

@@ -81,6 +81,7 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
   if (validates) filters_.push_back(make_validation_filter(settings_, *topics_));
   if (encrypts) {
     keys_ = std::make_shared<KeyRing>(settings_.encryption.keys_file, clock);
+    if (earlier != nullptr) inherit_keys(*earlier);
     filters_.push_back(make_encryption_filter(settings_, *topics_, keys_, clock));
     filters_.push_back(make_decryption_filter(settings_, *topics_, keys_));
   }
@@ -93,6 +94,14 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
   if (settings_.has_tenants()) filters_.push_back(make_prefix_filter(*topics_));
   if (switch_state_.translation)
     filters_.push_back(make_translation_filter(*switch_state_.translation, *topics_, clock));
+}
+
+void FilterChain::inherit_keys(const FilterChain& earlier) {
+  if (keys_ && earlier.keys_) keys_->inherit(*earlier.keys_);
+}
+
+void FilterChain::try_keys() {
+  if (keys_) keys_->try_keys(settings_.encryption.rules);
 }
 
 void FilterChain::check_key_versions() {

@@ -58,6 +58,10 @@ class FilterChain {
   const Audit& audit() const { return *audit_; }
   // The next records are encrypted under the current versions of their master keys.
   void check_key_versions();
+  KeyRing* keys() const { return keys_.get(); }  // null without encryption
+  void inherit_keys(const FilterChain& earlier);
+  // Logs the keys that Vault does not provide. Does not block.
+  void try_keys();
 
   std::shared_ptr<FilterContext> begin(const std::shared_ptr<Client>& client, std::int16_t key,
                                        std::int16_t version, std::size_t bytes);
