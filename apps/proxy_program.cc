@@ -18,6 +18,7 @@
 #include "proxy/http/endpoint.h"
 #include "proxy/http/routes.h"
 #include "proxy/proxy.h"
+#include "proxy/rule_review.h"
 #include "services/console/routes.h"
 
 namespace barnabas::apps {
@@ -40,8 +41,16 @@ void log_start(const proxy::Proxy& proxy, std::int64_t ms) {
     proxy_logger.info("Proxy for ", cluster->settings().name, " (", servers, ") listens on ",
                       cluster->settings().listen, "; clients reach the brokers at ",
                       cluster->settings().advertised_host);
+    for (const std::string& line : proxy::describe_encryption(cluster->filters()->settings().encryption))
+      proxy_logger.info("cluster ", cluster->settings().name, ": ", line);
   }
   proxy_logger.info("Proxy started after ", ms, " ms");
+}
+
+void warn_of_rules(const proxy::ProxySettings& settings) {
+  for (const proxy::ClusterSettings& cluster : settings.clusters)
+    for (const std::string& warning : proxy::review_rules(cluster))
+      proxy_logger.warn("cluster ", cluster.name, ": ", warning);
 }
 
 // Reads the settings again and applies them. The lines say what has changed, or why nothing has.
@@ -49,6 +58,7 @@ Result<std::vector<std::string>, std::string> reload(proxy::Proxy& proxy,
                                                      std::span<const std::string> words) {
   const auto command = read_proxy_command(words, environment);
   if (!command) return unexpected(command.error());
+  warn_of_rules(command->settings);
   std::vector<std::string> report = proxy.reload(command->settings);
   if (report.empty()) report.emplace_back("nothing has changed");
   for (const std::string& line : report) proxy_logger.info("Reload: ", line);
@@ -73,11 +83,15 @@ int run_proxy(std::span<const std::string> words) {
     return kBadUsage;
   }
   for (const std::string& warning : *unused) proxy_logger.warn(warning);
+  warn_of_rules(command->settings);
   if (command->only_check) {
     const std::vector<std::string> errors = check_proxy(command->settings);
     for (const std::string& error : errors)
       std::fprintf(stderr, "The proxy cannot start: %s\n", error.c_str());
     if (!errors.empty()) return EXIT_FAILURE;
+    for (const proxy::ClusterSettings& cluster : command->settings.clusters)
+      for (const std::string& line : proxy::describe_encryption(cluster.filters.encryption))
+        std::printf("cluster %s: %s\n", cluster.name.c_str(), line.c_str());
     std::printf("The settings are valid.\n");
     return EXIT_SUCCESS;
   }

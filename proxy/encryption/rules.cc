@@ -39,10 +39,34 @@ const EncryptRule* EncryptionSettings::rule_for(std::string_view topic_in_cluste
   return found == rules.end() ? nullptr : &*found;
 }
 
+bool EncryptionSettings::uses_key(std::string_view key) const {
+  return std::ranges::any_of(rules,
+                             [key](const EncryptRule& rule) { return matches(rule.key_for("*"), key); });
+}
+
 bool EncryptionSettings::decrypts_for(std::string_view principal, std::string_view key) const {
   return readers.empty() || std::ranges::any_of(readers, [&](const DecryptRule& rule) {
            return matches(rule.key, key) && matches(rule.principal, principal);
          });
+}
+
+std::vector<std::string> describe_encryption(const EncryptionSettings& settings) {
+  std::vector<std::string> lines;
+  for (const EncryptRule& rule : settings.rules) {
+    const std::string effect =
+        rule.key.empty() ? " get plain text." : concat(" are encrypted with the key ", rule.key, ".");
+    if (matches(rule.topic, "*")) {
+      lines.push_back(concat(lines.empty() ? "All topics" : "All other topics", effect));
+      return lines;
+    }
+    lines.push_back(concat("Topics that match ", rule.topic, effect,
+                           rule.topic.contains(".*") ? " The dot before * matches only a dot." : ""));
+  }
+  if (settings.is_active())
+    lines.emplace_back(
+        "All other topics get plain text and are not decrypted, also dead-letter topics and those of Kafka "
+        "Streams.");
+  return lines;
 }
 
 Result<EncryptRule, std::string> parse_encrypt_rule(std::string_view text) {

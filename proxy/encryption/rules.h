@@ -36,9 +36,14 @@ struct EncryptionSettings {
   // has the same rule for all clients.
   const EncryptRule* rule_for(std::string_view topic_in_cluster,
                               const std::vector<std::string>& prefixes) const;
+  // Whether a rule can give a topic this master key.
+  bool uses_key(std::string_view key) const;
   bool decrypts_for(std::string_view principal, std::string_view key) const;
   bool operator==(const EncryptionSettings&) const = default;
 };
+
+// Sentences that say which topics get which key, and which get plain text.
+std::vector<std::string> describe_encryption(const EncryptionSettings& settings);
 
 // Read "topic=PATTERN key=NAME" or "topic=PATTERN plain", and "key=PATTERN principal=PATTERN".
 Result<EncryptRule, std::string> parse_encrypt_rule(std::string_view text);

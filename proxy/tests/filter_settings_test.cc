@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/strings/text.h"
+#include "proxy/rule_review.h"
 #include "proxy/settings_file.h"
 
 namespace barnabas::proxy {
@@ -20,6 +21,33 @@ TEST(FilterSettings, AStarStandsForAnyText) {
     EXPECT_TRUE(matches(pattern, "users.pii")) << pattern;
   for (const char* pattern : {"*.pi", "sers*", "users.p*pii", "", "users"})
     EXPECT_FALSE(matches(pattern, "users.pii")) << pattern;
+}
+
+TEST(FilterSettings, DoubtfulRulesAreNamedAndAccepted) {
+  constexpr const char *kRegex = "looks like a regular expression", *kHidden = "is hidden by";
+  for (const auto& [keys, warning] : std::initializer_list<std::pair<const char*, const char*>>{
+           {"access: deny topic=.*", kRegex},
+           {"access: deny group=a|b", kRegex},
+           {"access: 'allow principal=User:.*'", kRegex},
+           {"access: [allow topic=a*, deny Read topic=ab]", kHidden},
+           {"access: [allow address=10.0.0.0/8, deny address=10.1.0.0/16]", kHidden},
+           {"access: [allow address=10.0.0.0/16, deny address=10.0.0.0/8]", nullptr},
+           {"access: [allow Read topic=a.*, allow client=c, deny topic=a.b]", nullptr},
+           {"access: [deny report, allow topic=a]", nullptr},
+           {"validate: [topic=a* value=any, topic=ab value=json]", kHidden},
+           {"faults: [Produce drop, Produce topic=a disconnect]", kHidden},
+           {"faults: [Produce count=1 drop, Produce disconnect]", nullptr},
+           {"encrypt: [topic=.* key=a, key=b], encryption_keys: f", kRegex},
+           {"encrypt: [topic=a* key=a, topic=ab plain], encryption_keys: f", kHidden},
+           {"encrypt: [topic=a plain, topic=red.a key=a], encryption_keys: f, name_prefix: red.", kHidden},
+           {"encrypt: [topic=a.* key=a, topic=a.b key=a, topic=.** key=a], encryption_keys: f", nullptr}}) {
+    const auto settings = parse_settings(
+        concat("clusters:\n- {bootstrap_servers: 'kafka:9092', listen: ':19092', ", keys, "}"), "file");
+    ASSERT_TRUE(settings) << settings.error().front();
+    const std::vector<std::string> found = review_rules(settings->clusters.front());
+    ASSERT_EQ(found.size(), warning == nullptr ? 0u : 1u) << keys;
+    for (const std::string& line : found) EXPECT_TRUE(line.contains(warning)) << line;
+  }
 }
 
 TEST(FilterSettings, QuotesAreNoPartOfAValue) {
@@ -50,6 +78,10 @@ TEST(FilterSettings, WhatWouldGuardNothingIsAnError) {
            {"encrypt: key=a", "needs encryption_keys"},
            {"encrypt: topic=a", "needs either key=NAME or plain"},
            {"encrypt: key=a plain", "needs either key=NAME or plain"},
+           {"encrypt: topic=.* key=a, encryption_keys: f", "Write '*'"},
+           {"encrypt: [topic=a-.* key=a, plain], encryption_keys: f", "Write 'a-*'"},
+           {"encrypt: [topic=a* plain, topic=ab* key=a], encryption_keys: f",
+            "is hidden by 'topic=a* plain'"},
            {"encrypt: key=a report", "is not topic=PATTERN"},
            {"encrypt: 'key=KEK_$(topicName)'", "one {topic}"},
            {"encrypt: key=../a", "takes the name of a key"},
