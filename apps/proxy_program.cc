@@ -41,7 +41,8 @@ void log_start(const proxy::Proxy& proxy, std::int64_t ms) {
     proxy_logger.info("Proxy for ", cluster->settings().name, " (", servers, ") listens on ",
                       cluster->settings().listen, "; clients reach the brokers at ",
                       cluster->settings().advertised_host);
-    for (const std::string& line : proxy::describe_encryption(cluster->filters()->settings().encryption))
+    const proxy::FilterSettings filters = cluster->filters()->settings();
+    for (const std::string& line : proxy::describe_encryption(filters.encryption, filters.prefixes()))
       proxy_logger.info("cluster ", cluster->settings().name, ": ", line);
   }
   proxy_logger.info("Proxy started after ", ms, " ms");
@@ -90,7 +91,8 @@ int run_proxy(std::span<const std::string> words) {
       std::fprintf(stderr, "The proxy cannot start: %s\n", error.c_str());
     if (!errors.empty()) return EXIT_FAILURE;
     for (const proxy::ClusterSettings& cluster : command->settings.clusters)
-      for (const std::string& line : proxy::describe_encryption(cluster.filters.encryption))
+      for (const std::string& line :
+           proxy::describe_encryption(cluster.filters.encryption, cluster.filters.prefixes()))
         std::printf("cluster %s: %s\n", cluster.name.c_str(), line.c_str());
     std::printf("The settings are valid.\n");
     return EXIT_SUCCESS;

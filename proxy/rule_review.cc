@@ -86,21 +86,6 @@ struct RuleFindings {
 
 }  // namespace
 
-std::string check_encrypt_rules(const EncryptionSettings& settings) {
-  for (const EncryptRule& rule : settings.rules) {
-    if (rule.key.empty()) continue;
-    if (const EncryptRule* first = settings.rule_for(rule.topic, {}); first != nullptr && first->key.empty())
-      return hidden_finding("encrypt", rule.text, first->text);
-    if (!looks_like_regex(rule.topic)) continue;
-    std::string meant = rule.topic;
-    for (std::size_t at = 0; (at = meant.find(".*", at)) != std::string::npos;) meant.erase(at, 1);
-    if (const EncryptRule* other = settings.rule_for(meant, {}); other == nullptr || other->key.empty())
-      return concat(regex_finding("encrypt", rule.topic), ". Write '", meant,
-                    "', or .** for a dot and any text");
-  }
-  return {};
-}
-
 std::vector<std::string> review_rules(const ClusterSettings& cluster) {
   using dispatch::FaultRule;
   const FilterSettings& filters = cluster.filters;

@@ -13,7 +13,6 @@
 #include "common/strings/text.h"
 #include "proxy/connection_settings.h"
 #include "proxy/filters/rule_text.h"
-#include "proxy/rule_review.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -400,7 +399,6 @@ std::string check(const ClusterSettings& cluster) {
     return "validate with subject or payload needs schema_registry";
   if (std::string error = check_apart(filters.prefixes(), filters.prefixes()); !error.empty()) return error;
   if (std::string error = check_order(cluster); !error.empty()) return error;
-  if (std::string error = check_encrypt_rules(encryption); !error.empty()) return error;
   if (const std::string rule = filters.rule_for_logins();
       !rule.empty() && cluster.client_security.empty() && cluster.upstream_security.empty())
     return concat("'", rule, "' never applies: without client_security or a login in upstream_security, ",

@@ -44,6 +44,8 @@ class Transit:
 
     def __call__(self, asked: Asked) -> tuple[int, str]:
         assert asked.headers["authorization"] == f"Bearer {self.token}"
+        if asked.headers.get("x-vault-request") != "true":  # as Vault Proxy with require_request_header
+            return 412, '{"errors":[]}'
         if self.failure:
             return self.failure
         if "/decrypt/" in asked.target:

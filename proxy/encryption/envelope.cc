@@ -142,6 +142,11 @@ bool has_envelope(const RecordView& record) {
 
 }  // namespace
 
+std::string master_key_of(ByteView value) {
+  const auto id = take_key_id(value);
+  return id && (id->wrapped.starts_with("file:") || id->wrapped.starts_with("vault:")) ? id->master : "";
+}
+
 Result<Buffer, CryptError> Encryptor::encrypt(ByteView batches, const std::shared_ptr<DataKey>& key) {
   if (key && key != key_) {
     cipher_.emplace(key->bytes);

@@ -28,6 +28,9 @@ struct UnpackedSizes {
   std::size_t largest_record = 0;  // as a batch of its own
 };
 
+// Empty unless the value is encrypted. It needs no header, which a dead letter lacks.
+std::string master_key_of(ByteView value);
+
 // Encrypts the batches of one request. Single-threaded.
 class Encryptor {
  public:

@@ -123,7 +123,12 @@ void KeyRing::want(MessageKeys& keys, const KeyId& id) const {
 
 bool KeyRing::find_missing(FilterContext& context, const Resume& resume) {
   MessageKeys& keys = context.notes.get<MessageKeys>();
-  if (keys.missing.empty() || clock_.monotonic_ms() < down_until_ms_) return false;
+  if (keys.missing.empty()) return false;
+  if (clock_.monotonic_ms() < down_until_ms_) {
+    // The service may have failed since want(), and then the held keys stay in use.
+    for (const KeyId& id : std::exchange(keys.missing, {})) want(keys, id);
+    return false;
+  }
   context.is_waiting = true;
   thread_.run([this, &keys, waiting = context.shared_from_this(), resume,
                deadline_ms = clock_.monotonic_ms() + kLookupMs] {

@@ -39,20 +39,17 @@ const EncryptRule* EncryptionSettings::rule_for(std::string_view topic_in_cluste
   return found == rules.end() ? nullptr : &*found;
 }
 
-bool EncryptionSettings::uses_key(std::string_view key) const {
-  return std::ranges::any_of(rules,
-                             [key](const EncryptRule& rule) { return matches(rule.key_for("*"), key); });
-}
-
 bool EncryptionSettings::decrypts_for(std::string_view principal, std::string_view key) const {
   return readers.empty() || std::ranges::any_of(readers, [&](const DecryptRule& rule) {
            return matches(rule.key, key) && matches(rule.principal, principal);
          });
 }
 
-std::vector<std::string> describe_encryption(const EncryptionSettings& settings) {
+std::vector<std::string> describe_encryption(const EncryptionSettings& settings,
+                                             const std::vector<std::string>& prefixes) {
   std::vector<std::string> lines;
   for (const EncryptRule& rule : settings.rules) {
+    if (settings.rule_for(rule.topic, prefixes) != &rule) continue;
     const std::string effect =
         rule.key.empty() ? " get plain text." : concat(" are encrypted with the key ", rule.key, ".");
     if (matches(rule.topic, "*")) {

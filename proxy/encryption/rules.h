@@ -1,6 +1,8 @@
 // The settings encrypt, decrypt and encryption_keys.
 #pragma once
 
+#include <atomic>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -36,14 +38,16 @@ struct EncryptionSettings {
   // has the same rule for all clients.
   const EncryptRule* rule_for(std::string_view topic_in_cluster,
                               const std::vector<std::string>& prefixes) const;
-  // Whether a rule can give a topic this master key.
-  bool uses_key(std::string_view key) const;
   bool decrypts_for(std::string_view principal, std::string_view key) const;
   bool operator==(const EncryptionSettings&) const = default;
 };
 
-// Sentences that say which topics get which key, and which get plain text.
-std::vector<std::string> describe_encryption(const EncryptionSettings& settings);
+// A count for each of EncryptionSettings::rules, and a last one for the topics without a rule.
+using WritesByRule = std::vector<std::atomic<std::int64_t>>;
+
+// Sentences that say which topics get which key, and which get plain text. Hidden rules have none.
+std::vector<std::string> describe_encryption(const EncryptionSettings& settings,
+                                             const std::vector<std::string>& prefixes);
 
 // Read "topic=PATTERN key=NAME" or "topic=PATTERN plain", and "key=PATTERN principal=PATTERN".
 Result<EncryptRule, std::string> parse_encrypt_rule(std::string_view text);

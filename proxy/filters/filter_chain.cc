@@ -84,6 +84,7 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
     if (earlier != nullptr) inherit_keys(*earlier);
     filters_.push_back(make_encryption_filter(settings_, *topics_, keys_, clock));
     filters_.push_back(make_decryption_filter(settings_, *topics_, keys_));
+    filters_.push_back(make_write_count_filter(settings_, *topics_, writes_));
   }
   if (has_rules || has_policies)
     filters_.push_back(make_creation_filter(settings_.access, settings_.policies, *topics_));

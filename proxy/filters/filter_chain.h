@@ -59,6 +59,7 @@ class FilterChain {
   // The next records are encrypted under the current versions of their master keys.
   void check_key_versions();
   KeyRing* keys() const { return keys_.get(); }  // null without encryption
+  const WritesByRule& writes() const { return writes_; }
   void inherit_keys(const FilterChain& earlier);
   // Logs the keys that Vault does not provide. Does not block.
   void try_keys();
@@ -90,6 +91,7 @@ class FilterChain {
   const std::shared_ptr<TopicLookup> topics_;
   const std::shared_ptr<Timeline> timeline_;
   std::shared_ptr<KeyRing> keys_;  // null without encryption
+  WritesByRule writes_ = WritesByRule(settings_.encryption.rules.size() + 1);
   std::vector<std::unique_ptr<Filter>> filters_;
   std::size_t observers_ = 0;  // the first filters; the others are guards
   bool is_configured_ = false;

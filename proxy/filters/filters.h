@@ -60,5 +60,6 @@ void await_batch(FilterContext& context, const Name& topic, const Field& partiti
 bool awaits_batch(Notes& lasting_notes);
 // Requests of group members: a member with fewer topics than it has asked for would be another member.
 bool is_heartbeat_with_topics(protocol::ApiKey api);
+FilterPtr make_write_count_filter(const FilterSettings& settings, TopicLookup& topics, WritesByRule& writes);
 
 }  // namespace barnabas::proxy

@@ -2,10 +2,28 @@
 #include "client/versions.h"
 #include "common/monitoring/process_metrics.h"
 #include "protocol/api_list.h"
+#include "proxy/encryption/key_ring.h"
 #include "proxy/http/routes.h"
 
 namespace barnabas::proxy {
 namespace {
+
+// Everybody may read the metrics, so they name rules and no topics.
+void write_encryption(MetricsWriter& writer, const std::string& cluster, const FilterChain& filters) {
+  if (filters.keys() == nullptr) return;
+  writer.gauge("barnabas_proxy_key_service_up", "0 if Vault or the key file has failed at the last lookup.",
+               {{"cluster", cluster}}, filters.keys()->is_service_up() ? 1 : 0);
+  const std::vector<EncryptRule>& rules = filters.settings().encryption.rules;
+  std::map<std::pair<std::string, std::string>, std::int64_t> counts;  // a rule may be there twice
+  for (std::size_t at = 0; at < rules.size(); ++at)
+    counts[{rules[at].text, rules[at].key}] += filters.writes()[at];
+  counts[{}] = filters.writes().back();
+  for (const auto& [rule, count] : counts)
+    writer.counter("barnabas_proxy_encryption_writes_total",
+                   "Writes to a topic, by its rule. Those without a key are plain text.",
+                   {{"cluster", cluster}, {"rule", rule.first}, {"key", rule.second}},
+                   static_cast<double>(count));
+}
 
 void write_cluster(MetricsWriter& writer, const VirtualCluster& cluster) {
   const MetricLabels labels{{"cluster", cluster.settings().name}};
@@ -69,6 +87,7 @@ PackedText proxy_metrics(const Proxy& proxy) {
   security::CertificateTerms terms = proxy.certificates().terms();
   for (const auto& cluster : proxy.clusters()) {
     write_cluster(writer, *cluster);
+    write_encryption(writer, cluster->settings().name, *cluster->filters());
     for (auto& term : cluster->security().certificates->terms()) terms.push_back(std::move(term));
   }
   security::write_certificate_metrics(writer, terms, proxy.clock().wall_ms());

@@ -3,6 +3,7 @@
 #include "client/registry/registry_client.h"
 #include "common/strings/text.h"
 #include "network/io_threads.h"
+#include "proxy/encryption/envelope.h"
 #include "proxy/http/filtered_sender.h"
 #include "proxy/http/subject_rights.h"
 #include "proxy/http/visible_steps.h"
@@ -16,6 +17,28 @@ std::shared_ptr<client::RegistryClient> registry_at(const std::string& urls) {
   if (urls.empty()) return nullptr;
   return std::make_shared<client::RegistryClient>(
       services::Workers::stepping_aside(client::registry_transport(urls).value()));
+}
+
+// `filters` outlives the function.
+decltype(services::ServiceParts::encryption_of) encryption_for(const FilterSettings& filters,
+                                                               const std::string& principal) {
+  if (!filters.encryption.is_active()) return {};
+  return [&settings = filters.encryption, principal, prefixes = filters.prefixes(),
+          prefix = prefix_of(filters.tenants, filters.prefix, principal).value_or("")](std::string_view own) {
+    const std::string topic = concat(prefix, own);
+    const EncryptRule* rule = settings.rule_for(topic, prefixes);
+    services::TopicEncryption found;
+    if (rule != nullptr) {
+      found.key = rule->key_for(topic);
+      found.is_decrypted = found.key.empty() || settings.decrypts_for(principal, found.key);
+    }
+    found.is_ciphertext = [](ByteView value) { return !master_key_of(value).empty(); };
+    found.has_left_encrypted = [&settings, principal, rule](ByteView value) {
+      const std::string key = master_key_of(value);
+      return !key.empty() && (rule == nullptr || !settings.decrypts_for(principal, key));
+    };
+    return found;
+  };
 }
 
 }  // namespace
@@ -96,7 +119,8 @@ std::shared_ptr<services::Service> ServedCluster::service_for(const http::Reques
              .certificates = std::move(certificates),
              .is_replaced = [&cluster,
                              own = filters_] { return cluster.is_stopped() || cluster.filters() != own; },
-             .client_steps = std::bind_front(visible_steps, filters_, who)});
+             .client_steps = std::bind_front(visible_steps, filters_, who),
+             .encryption_of = encryption_for(filters_->settings(), who.principal)});
 }
 
 std::shared_ptr<client::Cluster> ServedCluster::client_of(const std::string& user) {

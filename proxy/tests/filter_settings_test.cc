@@ -37,7 +37,9 @@ TEST(FilterSettings, DoubtfulRulesAreNamedAndAccepted) {
            {"validate: [topic=a* value=any, topic=ab value=json]", kHidden},
            {"faults: [Produce drop, Produce topic=a disconnect]", kHidden},
            {"faults: [Produce count=1 drop, Produce disconnect]", nullptr},
-           {"encrypt: [topic=.* key=a, key=b], encryption_keys: f", kRegex},
+           {"encrypt: topic=.* key=a, encryption_keys: f", kRegex},
+           {"encrypt: [topic=a-.* key=a, plain], encryption_keys: f", kRegex},
+           {"encrypt: [topic=a* plain, topic=ab* key=a], encryption_keys: f", kHidden},
            {"encrypt: [topic=a* key=a, topic=ab plain], encryption_keys: f", kHidden},
            {"encrypt: [topic=a plain, topic=red.a key=a], encryption_keys: f, name_prefix: red.", kHidden},
            {"encrypt: [topic=a.* key=a, topic=a.b key=a, topic=.** key=a], encryption_keys: f", nullptr}}) {
@@ -48,6 +50,15 @@ TEST(FilterSettings, DoubtfulRulesAreNamedAndAccepted) {
     ASSERT_EQ(found.size(), warning == nullptr ? 0u : 1u) << keys;
     for (const std::string& line : found) EXPECT_TRUE(line.contains(warning)) << line;
   }
+}
+
+TEST(FilterSettings, AHiddenRuleIsNotSaidToEncrypt) {
+  EncryptionSettings settings;
+  for (const char* text : {"topic=a* plain", "topic=ab key=a", "topic=red.a key=a", "key=b"})
+    settings.rules.push_back(parse_encrypt_rule(text).value());
+  const std::vector<std::string> lines{"Topics that match a* get plain text.",
+                                       "All other topics are encrypted with the key b."};
+  EXPECT_EQ(describe_encryption(settings, {"red."}), lines);
 }
 
 TEST(FilterSettings, QuotesAreNoPartOfAValue) {
@@ -78,10 +89,6 @@ TEST(FilterSettings, WhatWouldGuardNothingIsAnError) {
            {"encrypt: key=a", "needs encryption_keys"},
            {"encrypt: topic=a", "needs either key=NAME or plain"},
            {"encrypt: key=a plain", "needs either key=NAME or plain"},
-           {"encrypt: topic=.* key=a, encryption_keys: f", "Write '*'"},
-           {"encrypt: [topic=a-.* key=a, plain], encryption_keys: f", "Write 'a-*'"},
-           {"encrypt: [topic=a* plain, topic=ab* key=a], encryption_keys: f",
-            "is hidden by 'topic=a* plain'"},
            {"encrypt: key=a report", "is not topic=PATTERN"},
            {"encrypt: 'key=KEK_$(topicName)'", "one {topic}"},
            {"encrypt: key=../a", "takes the name of a key"},

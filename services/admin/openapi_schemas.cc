@@ -30,7 +30,7 @@ constexpr std::string_view kOfUser = "user_name:string! credentials:Credential[]
 constexpr std::string_view kOfTopicSummary =
     "topic_name:string! is_internal:boolean! partitions_count:integer! replication_factor:integer! "
     "offline_count:integer! under_replicated_count:integer! offsets_count:int64!? size_bytes:int64!? "
-    "groups:ReadingGroup[]!? is_protected:boolean!";
+    "groups:ReadingGroup[]!? is_protected:boolean! encryption:TopicEncryption";
 constexpr std::string_view kOfGroupSummary =
     "group_id:string! type:string! state:string! members_count:integer! lag:int64!? "
     "lag_without_offset:int64!";
@@ -263,7 +263,7 @@ constexpr SchemaRow kSchemas[] = {
      "kind:string! topic_name:string! key_hash:string!? keys_count:integer! matches:map!"},
     {"RecordCopyRequest", "The other topic. By default, keys choose the partitions, and timestamps are new.",
      "to_topic:string! keep_partitions:boolean keep_timestamps:boolean allow_protected:boolean "
-     "dry_run:boolean key_hash:string"},
+     "dry_run:boolean key_hash:string allow_plain_text:boolean"},
     {"RecordCopyData",
      "One page of a copy. The cursor is null after the last one. first_cursor repeats the copy from this "
      "page on, without later records.",
@@ -423,6 +423,10 @@ constexpr SchemaRow kSchemas[] = {
     {"AlterLogLevelsRequest", "Levels by logger; null restores that of the logger root.", "levels:map!"},
 
     {"ReadingGroup", "A group with its lag in one topic.", kOfGroupSummary},
+    {"TopicEncryption",
+     "Only in a proxy that encrypts: the master key of new values, or null for plain text, and whether the "
+     "proxy decrypts the topic for the caller.",
+     "key:string!? is_decrypted:boolean!"},
     {"TopicSummary",
      "A topic. Offsets include markers and compacted records; the size is that of the leaders, with the "
      "records that only the object store has. Null: not known.",

@@ -64,6 +64,15 @@ class Node {
   virtual const security::Authorizer* authorizer() const = 0;
 };
 
+// What a proxy does with the values of a topic.
+struct TopicEncryption {
+  std::string key = {};       // of new records; empty: they stay plain
+  bool is_decrypted = false;  // for the caller
+  std::function<bool(ByteView value)> is_ciphertext = {};
+  // For a value that the caller has read from the topic. Other ciphertext is that of a proxy before this one.
+  std::function<bool(ByteView value)> has_left_encrypted = {};
+};
+
 struct ServiceParts {
   std::shared_ptr<client::Sender> sender;
   // In a proxy: the same without its filters. `sender` keeps it alive.
@@ -89,6 +98,8 @@ struct ServiceParts {
       {};
   // Only in a proxy: the steps of its clients since that time, as far as the caller may see them.
   std::function<Outcome<std::vector<ClientEvent>>(std::int64_t since_ms)> client_steps = {};
+  // Only in a proxy that encrypts.
+  std::function<TopicEncryption(std::string_view topic)> encryption_of = {};
 };
 
 // Reaches its cluster through Kafka's protocol, with the rights of the node or the proxy; routes check those
@@ -100,6 +111,9 @@ class Service : public ServiceParts, public std::enable_shared_from_this<Service
   // Calls `work` on a thread that may block. The time counts from now.
   void run(std::chrono::milliseconds timeout, std::move_only_function<void(Requester&)> work);
   const security::Authorizer* authorizer() const { return node ? node->authorizer() : nullptr; }
+  TopicEncryption encryption(std::string_view topic) const {
+    return encryption_of ? encryption_of(topic) : TopicEncryption();
+  }
   bool has_registry() const { return schemas != nullptr; }
   // Whether the topic has the state of the cluster or of a schema registry, which a mistake would destroy.
   bool protects(const Topic& topic) const {

@@ -43,6 +43,7 @@ interface ReadingGroup {
 
 interface TopicSummary {
   topic_name: string;
+  encryption?: { key: string | null; is_decrypted: boolean };
   is_internal: boolean;
   is_protected: boolean;
   partitions_count: number;

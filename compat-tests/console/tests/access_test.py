@@ -8,8 +8,9 @@ from playwright.sync_api import expect
 
 from console.stage import SMALL, create, standalone, write
 from guards.doors import Vault, proxy_users
+from guards.encrypted import key_line
 from guards.stage import Guard, recipe
-from harness.broker import PROGRAM, Proxy, free_ports
+from harness.broker import PROGRAM, Broker, Proxy, free_ports
 from harness.layouts import TOKEN, add_proxy
 from harness.rest import ask, call, cluster_url, own_url
 from harness.waiting import wait
@@ -143,6 +144,36 @@ admin_token: {TOKEN}
     page.get_by_role("link", name="Topics").click()
     page.get_by_role("link", name="only-second").click()
     expect(page.rows("records")).to_contain_text(["found"])
+
+
+def test_the_proxy_shows_keys_and_asks_before_a_plain_copy(open_tab, stack, tmp_path):
+    broker = stack.enter_context(Broker(tmp_path / "broker"))
+    (tmp_path / "keys").write_text(key_line("shop.1"))
+    proxy = stack.enter_context(Guard(tmp_path / "proxy", broker.address,
+                                      f"encrypt: topic=cards key=shop\nencryption_keys: {tmp_path}/keys"))
+    topics = f"{cluster_url(proxy.http)}/topics"
+    for topic in ("cards", "visits"):
+        call("POST", topics, {"topic_name": topic})
+    call("POST", f"{topics}/cards/records", {"value": {"type": "STRING", "data": "number"}})
+    page = open_tab(proxy.http)
+    page.visit("topics")
+    expect(page.rows("topics")).to_contain_text(["Key shop", "Plain text"])
+    page.visit("topics/cards")
+    expect(page.get_by_text("New values are encrypted with the key shop.")).to_be_visible()
+    page.button("Send all again").click()
+    page.dialog.get_by_label("To topic").fill("visits")
+    page.confirm("Preview")
+    expect(page.dialog.get_by_role("alert")).to_contain_text("as plain text")
+    page.dialog.get_by_label("Allow plain text").check()
+    page.confirm("Preview")
+    page.confirm("Send 1 record")
+    page.locator("table.records td.value").click()
+    page.button("Send again").click()
+    page.dialog.get_by_label("Topic", exact=True).fill("visits")
+    page.confirm("Send")
+    expect(page.dialog.get_by_role("alert")).to_contain_text("stores plain text")
+    page.confirm("Send")
+    expect(page.get_by_text("of visits, at offset 1.")).to_be_visible()
 
 
 def test_the_proxy_shows_all_tenants_to_the_token_and_one_to_its_user(open_tab, stack, tmp_path):

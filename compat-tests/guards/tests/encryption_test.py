@@ -4,6 +4,7 @@ import json
 import random
 import re
 import struct
+import subprocess
 import time
 import zlib
 
@@ -26,9 +27,9 @@ from guards.stage import Guard, create, errors, succeed, writing
 from harness.broker import Broker, broker_kind, run, write_properties
 from harness.codec import frame, newest
 from harness.http_mock import HttpMock
-from harness.layouts import Service
+from harness.layouts import TOKEN, Service
 from harness.records import batch_of, crc32c
-from harness.rest import ask, call, cluster_url
+from harness.rest import ask, call, cluster_url, own_url
 from harness.secured import PLAIN
 from harness.waiting import wait
 from harness.wire import Connection, User
@@ -80,14 +81,14 @@ def start(broker, keys, tmp_path, stack):
     """Returns a new proxy with the manual's rules and these settings, and a connection to it."""
     numbers = itertools.count()
 
-    def started(more="", users=()):
+    def started(more="", users=(), top=""):
         if users:
             logins = " ".join(f'user_{name}="{name}"' for name in users)
             file = write_properties(tmp_path / "clients.properties", {
                 "sasl.enabled.mechanisms": "PLAIN", "sasl.jaas.config": f"{PLAIN} required {logins};"})
             more += f"\nclient_security: {file}"
         proxy = stack.enter_context(Guard(tmp_path / f"proxy-{next(numbers)}", broker.address,
-                                          shown("Choose the topics", keys.parent) + more))
+                                          shown("Choose the topics", keys.parent) + more, top))
         return proxy, stack.enter_context(Connection(proxy.address))
     return started
 
@@ -197,6 +198,89 @@ def test_readers_and_http(direct, start, topic, tmp_path):
             assert SECRET.decode() not in run("curl", "-s", "--noproxy", "*", url)
 
 
+def metrics(proxy):
+    return run("curl", "-s", "--noproxy", "*", f"{proxy.http}/metrics")
+
+
+def transfers(proxy, topic, to, consent=False):
+    """Copies the topic's only record, and imports its export."""
+    url = f"{proxy.http}/barnabas/v1/topics"
+    line = call("GET", f"{url}/{topic}/records/export")
+    return [ask("POST", f"{url}/{topic}/records:copy", {"to_topic": to, "allow_plain_text": consent}),
+            ask("POST", f"{url}/{to}/records:import?allow_plain_text={json.dumps(consent)}", line)]
+
+
+def test_two_proxies_in_a_row_may_have_the_same_key(direct, start, topic, tmp_path, stack):
+    back, _ = start()
+    front = stack.enter_context(Guard(tmp_path / "front", back.address, shown("Choose the topics", tmp_path)))
+    client = stack.enter_context(Connection(front.address))
+    create(direct, f"{topic}-2")
+    assert not produce(client, topic)
+    assert [status for status, _ in transfers(back, topic, f"{topic}-2")] == [200, 200]
+    assert counts(client, topic, f"{topic}-2") == [(0, 1), (0, 2)]
+
+
+def test_the_command_warns_of_lines_that_were_encrypted(start, topic):
+    proxy, client = start()
+    assert not produce(client, topic)
+    line = call("GET", f"{proxy.http}/barnabas/v1/topics/{topic}/records/export")
+    assert line["fields"] == {"@was_encrypted": True}
+    done = subprocess.run([proxy.binary, "import", "--bootstrap-server", proxy.address, "--topic", topic],
+                          input=json.dumps(line), capture_output=True, text=True, check=True, timeout=60)
+    assert "Warning: The records are from an encrypted topic" in done.stderr
+    assert counts(client, topic) == [(0, 2)]
+
+
+def test_a_broker_imports_such_lines_only_with_consent(tmp_path):
+    with Broker(tmp_path / "broker", {"admin.token": TOKEN}) as node, Connection(node.address) as client:
+        create(client, "plain")
+        url = f"http://127.0.0.1:{node.admin_port}/barnabas/v1/topics/plain/records:import"
+        line = {"value": "number", "fields": {"@was_encrypted": True}}
+        assert "needs allow_plain_text" in ask("POST", url, line)[1]["message"]
+        call("POST", f"{url}?allow_plain_text=true", line)
+        assert fetch(client, "plain")[0][1].count(b"number") == 1
+
+
+def test_a_copy_is_readable_or_refused_and_plain_only_with_consent(direct, start, topic, name):
+    proxy, client = start("decrypt: principal=Proxy:http")
+    blind, _ = start("decrypt: key=other principal=*")
+    secure, plain = f"{topic}-2", f"plain-{name}"
+    create(direct, secure)
+    create(direct, plain)
+    assert not produce(client, topic, batch_of(20))
+    for via, to, reason in ((blind, secure, "still encrypted"), (proxy, plain, "needs allow_plain_text")):
+        for status, answer in transfers(via, topic, to):
+            assert (status, reason in answer["message"]) == (400, True)
+    assert fetch(direct, secure, plain) == [(0, b"")] * 2
+    for to in (secure, plain):
+        assert [status for status, _ in transfers(proxy, topic, to, to == plain)] == [200, 200]
+    assert [fetch(direct, one)[0][1].count(b"x" * 20) for one in (secure, plain)] == [0, 2]
+    assert str(call("GET", f"{proxy.http}/barnabas/v1/topics/{secure}/records")).count("x" * 20) == 2
+    # A topic without a rule takes the lines of a backup as they are.
+    assert [status for status, _ in transfers(blind, topic, plain)] == [400, 200]
+
+
+def test_the_check_the_topics_and_the_metrics_show_what_is_plain(start, topic):
+    proxy, _ = start("tenants: '*=shown.{user}.'\ndecrypt: principal=Proxy:http\naccess: deny topic=.*",
+                     ("ann",), "admin_authentication: basic")
+    checked = run(proxy.binary, "proxy", "--check", proxy.file)
+    for line in ("*orders* are encrypted with the key shop", "All other topics get plain text"):
+        assert line in checked
+    assert "access: '.*' looks like a regular expression" in proxy.log()
+    with User(proxy.address, "ann") as ann:
+        for one in ("orders", "orders.public", "changelog"):
+            create(ann, one)
+            assert not produce(ann, one, batch_of(20))
+    url = f"{own_url(proxy.http)}/topics"
+    assert {one["topic_name"]: one["encryption"] for one in ask("GET", url, user="ann:ann")[1]["data"]} == {
+        "orders": {"key": "shop", "is_decrypted": False},
+        "orders.public": {"key": None, "is_decrypted": True},
+        "changelog": {"key": None, "is_decrypted": False}}
+    assert call("GET", f"{url}/{topic}")["encryption"] == {"key": "shop", "is_decrypted": True}
+    assert sorted(re.findall(r'encryption_writes_total.*rule="(.*)",key="(.*)"\} 1', metrics(proxy))) == [
+        ("", ""), ("topic=*orders* key=shop", "shop"), ("topic=orders.public plain", "")]
+
+
 def test_tenants_and_validation(direct, keys, start):
     keys.write_text(keys.read_text() + key_line("of-users.ann.pay.1"))
     proxy, _ = start("  - topic=pay key=of-{topic}\ntenants: ['User:admin=', '*=users.{user}.']\n",
@@ -289,6 +373,32 @@ def test_a_proxy_with_a_refused_token_stops_using_the_old_version(direct, transi
     transit.failure = None
     wait("the key", lambda: not produce(client, topic))
     assert re.findall(rb"vault:(v\d):", fetch(direct, topic)[0][1]) == [b"v1", b"v2"]
+
+
+def test_keys_outlast_reloads_until_vault_answers(transit, keys, start, topic):
+    proxy, client = start()
+    assert not produce(client, topic)
+    transit.failure = 503, '{"errors":["Vault is sealed"]}'
+    for count, more in enumerate(("access: deny topic=other", "  - topic=other plain"), 2):
+        assert "cluster default: changed" in reload_with(proxy, keys, more)
+        with Connection(proxy.address) as client:
+            assert not produce(client, topic)
+            assert counts(client, topic) == [(0, count)]
+    transit.failure = 400, '{"errors":["encryption key not found"]}'
+    reload_with(proxy, keys)
+    with Connection(proxy.address) as client:
+        assert produce(client, topic) == [NOT_FOUND]
+        assert counts(client, topic) == [(NOT_FOUND, 0)]
+
+
+def test_a_refused_token_shows_before_the_first_record(transit, start, topic):
+    transit.failure = 403, '{"errors":["invalid token"]}'
+    proxy, client = start()
+    wait("the warning", lambda: re.search("Cannot use the key shop .*invalid token", proxy.log()))
+    assert 'key_service_up{cluster="default"} 0' in metrics(proxy)
+    transit.failure = None
+    assert not produce(client, topic)
+    assert 'key_service_up{cluster="default"} 1' in metrics(proxy)
 
 
 def test_a_new_token_closes_no_connection(transit, keys, start, topic):
@@ -431,7 +541,7 @@ def test_no_plain_text_and_no_nonce_twice_after_faults(seed, transit, keys, tmp_
         send()
         if fault == "outage":
             transit.failure = 503, ""
-            reload(text.replace("/transit", "/transit/"))  # a changed file drops the data keys
+            reload(text.replace("/transit", "/transit/"))  # another address drops the data keys
             send()
             wait("the refusals", lambda: all("cannot encrypt" in one.log() for one in proxies))
         elif fault == "damaged file":

@@ -4,6 +4,7 @@ import uuid
 
 import pytest
 
+from guards.encrypted import key_line
 from guards.stage import Guard, errors
 from harness import calls
 from harness.broker import ROOT, Broker, write_properties
@@ -86,8 +87,10 @@ def test_the_reference_has_the_metrics(tmp_path, stack, compare):
     start_all(nodes)
     eventually("all brokers are known", lambda: len(calls.metadata(nodes[0].address)["Brokers"]) == 3)
     other = stack.enter_context(Broker(tmp_path / "other")).address
+    (tmp_path / "keys").write_text(key_line("shop.1"))
     switching = Guard(tmp_path / "switching", nodes[0].address,
-                      f"targets: [new {other}]\naccess: [deny topic=forbidden]",
+                      f"targets: [new {other}]\naccess: [deny topic=forbidden]\n"
+                      f"encrypt: key=shop\nencryption_keys: {tmp_path}/keys",
                       f"state_file: {tmp_path}/state")
     comparing = Guard(tmp_path / "comparing", nodes[0].address,
                       f"compare_with: {other}\nclient_security: {write_properties(tmp_path / 'own', tls)}")

@@ -47,13 +47,23 @@ class RecordExport : public std::enable_shared_from_this<RecordExport> {
   }
 
  private:
+  static ByteView stored_value(const Record& record) {
+    return record.value_schema && record.value_schema->error.empty() ? record.value_schema->stored
+                                                                     : *record.value;
+  }
+
   Outcome<scan::ScanPage> next_page(Job& job, std::string& lines) {
     question_.query.limit = static_cast<std::int32_t>(std::min(left_, kMaxPageRecords));
     auto page = scan::scan_page(job, question_, scan::ScanUse::kTransfer);
     if (!page) return page;
     scan::ExportedSchemas schemas(job, question_.query.topic, page->records);
-    for (const Record& record : page->records)
-      lines += scan::line_of(question_, record, schemas.marks_of(record));
+    const TopicEncryption source = job.service.encryption(question_.query.topic);
+    for (const Record& record : page->records) {
+      Json marks = schemas.marks_of(record);
+      if (!source.key.empty() && record.value && !source.has_left_encrypted(stored_value(record)))
+        marks["fields"][scan::kWasEncrypted] = true;
+      lines += scan::line_of(question_, record, marks);
+    }
     if (job.failed()) return page;
     missing_schemas_ = schemas.missing_count();
     left_ -= std::ssize(page->records);

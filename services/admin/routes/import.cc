@@ -39,6 +39,47 @@ std::int32_t check_destination(Job& job, const Destination& to) {
   return static_cast<std::int32_t>(found.front().partitions.size());
 }
 
+constexpr const char* kStillEncrypted =
+    "A record is still encrypted, so its copy would not be readable. Read it as a user who may decrypt "
+    "it, or write it directly to the brokers.";
+
+// For records from an encrypted topic. A command cannot see whether its server encrypts, so it only warns.
+void require_encryption(Job& job, Destination& to) {
+  if (!job.service.encryption_of && !job.service.node)
+    to.warnings.insert(concat("The records are from an encrypted topic. They become plain text in ", to.topic,
+                              " unless a proxy encrypts that topic."));
+  else if (job.service.encryption(to.topic).key.empty())
+    job.refuse(concat("The records are from an encrypted topic, but ", to.topic,
+                      " would store them as plain text. That needs allow_plain_text."));
+}
+
+void check_import_encryption(Job& job, Destination& to, const std::vector<NewRecord>& records,
+                             const std::vector<const Json*>& lines) {
+  const TopicEncryption target = job.service.encryption(to.topic);
+  bool has_marks = false;
+  for (std::size_t at = 0; at < records.size() && !job.failed(); ++at) {
+    const std::optional<Buffer>& value = records[at].value;
+    if (const auto fields = lines[at]->find("fields");
+        fields != lines[at]->end() && fields->contains(scan::kWasEncrypted))
+      has_marks = true;
+    else if (!target.key.empty() && value && target.is_ciphertext(*value))
+      job.refuse(kStillEncrypted);
+  }
+  if (!job.flag("allow_plain_text") && has_marks && !job.failed()) require_encryption(job, to);
+}
+
+void check_copy_encryption(Job& job, Destination& to, const std::vector<NewRecord>& records,
+                           const TopicEncryption& source, bool allows_plain_text) {
+  if (job.failed() || (source.key.empty() && job.service.encryption(to.topic).key.empty())) return;
+  const auto is_left = [&source](const NewRecord& one) {
+    return one.value && source.has_left_encrypted(*one.value);
+  };
+  if (std::ranges::any_of(records, is_left))
+    job.refuse(kStillEncrypted);
+  else if (!allows_plain_text)
+    require_encryption(job, to);
+}
+
 // The results of the records of one request. Any thread.
 struct Deliveries {
   Deliveries(std::size_t count, client::Callback<void> all_arrived)
@@ -154,6 +195,7 @@ Json import_records(Job& job) {
   }
   const std::size_t count = records.size();
   address_records(job, to, check_destination(job, to), records);
+  check_import_encryption(job, to, records, kept);
   scan::ImportedSchemas schemas(job, job.request.query_value("schema_ids").value_or(""), to.warnings);
   if (!job.flag("keep_schema_ids"))
     for (std::size_t at = 0; at < count; ++at) schemas.add(*kept[at], records[at]);
@@ -197,6 +239,8 @@ Json copy_records(Job& job) {
                        stored_bytes(one.key, one.key_schema),
                        stored_bytes(one.value, one.value_schema),
                        std::move(one.headers)});
+  check_copy_encryption(job, to, records, job.service.encryption(question.query.topic),
+                        is_set("allow_plain_text"));
   address_records(job, to, partitions, records);
   write_records(job, to, records);
   return {{"kind", "BarnabasRecordCopy"},
@@ -228,6 +272,7 @@ Rows import_rows() {
            {"keep_schema_ids", "boolean", "Whether schema ids stay unchanged and unchecked."},
            {"schema_ids", "string", "From the response for the previous part of the same file."},
            {"allow_protected", "boolean", "Whether the topic may be that of a schema registry."},
+           {"allow_plain_text", "boolean", "Whether lines from an encrypted topic may become plain text."},
            {"dry_run", "boolean", "Whether the lines are only checked and counted."}},
           {.body_is_stream = true, .timeout = kRecordsTimeout, .prepare_body = scan::with_valid_kcat_lines}),
       Row("POST", "/barnabas/v1/topics/{topic_name}/records:copy", "copyRecords",

@@ -114,7 +114,7 @@ std::string line_of(const RecordQuestion& question, const Record& record, const 
     json["headers"].push_back(std::move(header));
   }
   if (question.query.add_fields) json["fields"] = fields_json(record);
-  json.update(more);
+  json.update(more, true);
   return to_text(json) + '\n';
 }
 

@@ -5,6 +5,10 @@
 
 namespace barnabas::services::scan {
 
+// Marks a line from an encrypted topic. It is within "fields", because earlier importers refuse unknown
+// members.
+constexpr const char* kWasEncrypted = "@was_encrypted";
+
 // With the line break. Has the stored bytes, and beside them what was decoded and the members of `more`.
 std::string line_of(const RecordQuestion& question, const Record& record, const Json& more = Json::object());
 

@@ -144,16 +144,23 @@ Json topic_summary(const Job& job, const Topic& topic, const client::Reassignmen
     offline += partition.leader < 0 ? 1 : 0;
     under_replicated += partition.isr.size() < partition.replicas.size() ? 1 : 0;
   }
-  return {{"topic_name", topic.name},
-          {"is_internal", topic.internal},
-          {"is_protected", job.service.protects(topic)},
-          {"partitions_count", topic.partitions.size()},
-          {"replication_factor", replicas},
-          {"offline_count", offline},
-          {"under_replicated_count", under_replicated},
-          {"offsets_count", integer_or_null(offsets)},
-          {"size_bytes", integer_or_null(bytes)},
-          {"groups", readers ? readers->at(topic.name) : Json()}};
+  Json summary{{"topic_name", topic.name},
+               {"is_internal", topic.internal},
+               {"is_protected", job.service.protects(topic)},
+               {"partitions_count", topic.partitions.size()},
+               {"replication_factor", replicas},
+               {"offline_count", offline},
+               {"under_replicated_count", under_replicated},
+               {"offsets_count", integer_or_null(offsets)},
+               {"size_bytes", integer_or_null(bytes)},
+               {"groups", readers ? readers->at(topic.name) : Json()}};
+  // The brokers write the internal topics themselves.
+  if (job.service.encryption_of && !topic.internal) {
+    const TopicEncryption found = job.service.encryption_of(topic.name);
+    summary["encryption"] = {{"key", found.key.empty() ? Json() : Json(found.key)},
+                             {"is_decrypted", found.is_decrypted}};
+  }
+  return summary;
 }
 
 Json list_topic_summaries(Job& job) {

@@ -227,6 +227,16 @@ export function compose(topicName, decoded, stored) {
   topic.addEventListener("change", () => {
     proposed = proposeSchemas();
   });
+  let plainTarget = ""; // the topic about which the user was warned
+  /** @param {TopicDetails | null} target */
+  const confirmPlainText = async (target) => {
+    if (!stored || !target?.encryption || target.encryption.key || plainTarget === topic.value) return;
+    /** @type {TopicDetails} */
+    const source = await get(own("topics", topicName));
+    if (!source.encryption?.key) return;
+    plainTarget = topic.value;
+    throw new Error(`Unlike ${topicName}, the topic ${plainTarget} stores plain text. Send again to allow that.`);
+  };
   const submit = async () => {
     const asSeen = () => JSON.stringify([key.read(topic.value), value.read(topic.value)]);
     const seen = asSeen();
@@ -240,6 +250,7 @@ export function compose(topicName, decoded, stored) {
         throw error;
       });
       if (target?.is_protected) throw new Error(`The topic ${topic.value} is protected. Unlock it on its own page.`);
+      await confirmPlainText(target);
     }
     const stale = [key.staleHeader(), value.staleHeader()];
     const body = {

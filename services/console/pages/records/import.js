@@ -1,5 +1,5 @@
 // Writes many records after a preview with their count: those of a file, or those of a search.
-import { call } from "../lib/api.js";
+import { call, endpoint } from "../lib/api.js";
 import { field, formDialog, messageOf, toast } from "../lib/dialog.js";
 import { fill, h } from "../lib/dom.js";
 import { counted, integer } from "../lib/format.js";
@@ -87,6 +87,7 @@ async function previewed(title, [verb, done], controls, begin) {
 export function importRecords({ topic }) {
   const chooser = h("input", { type: "file", required: true });
   const [partitions, timestamps] = [option("Keep the partitions", true), option("Keep the timestamps", true)];
+  const plain = option("Allow plain text of encrypted records", false);
   const [hash, ids] = [hashChoice(topic), option("Keep the schema ids", false)];
   /** @param {boolean} isPreview */
   const begin = (isPreview) => {
@@ -98,6 +99,7 @@ export function importRecords({ topic }) {
       key_hash: hash.input.value,
       keep_schema_ids: ids.input.checked,
       allow_protected: true,
+      allow_plain_text: plain.input.checked,
       dry_run: isPreview,
     });
     let [place, aborted] = [{ start: 0, line: 1, isInArray: false }, 0];
@@ -120,7 +122,7 @@ export function importRecords({ topic }) {
   };
   const hint = "The JSON lines of an export or of kcat -J, or an array of them.";
   const controls = [field("File", chooser, hint), partitions.element, timestamps.element, ids.element, hash.element];
-  return previewed(`Import into ${topic}`, ["Import", "Imported"], controls, begin);
+  return previewed(`Import into ${topic}`, ["Import", "Imported"], [...controls, plain.element], begin);
 }
 
 /**
@@ -131,6 +133,7 @@ export function sendAll(reading, selection) {
   const target = h("input", { required: true, maxlength: 249, autocomplete: "off" });
   const [partitions, timestamps] = [option("Keep the partitions", false), option("Keep the timestamps", false)];
   const hash = hashChoice(target);
+  const plain = option("Allow plain text of encrypted records", false);
   /** @type {Query["cursor"]} Leaves out the records that arrive after the preview. */
   let previewCursor;
   /** @param {boolean} isPreview */
@@ -140,6 +143,7 @@ export function sendAll(reading, selection) {
     let [hidden, trouble] = [0, ""]; // they may come with different parts
     const body = {
       to_topic: target.value,
+      allow_plain_text: plain.input.checked,
       key_hash: hash.input.value,
       keep_partitions: partitions.input.checked,
       keep_timestamps: timestamps.input.checked,
@@ -177,5 +181,6 @@ export function sendAll(reading, selection) {
     timestamps.element,
     hash.element,
   ];
+  if (endpoint.isProxy) controls.push(plain.element);
   return previewed("Send records to another topic", ["Send", "Sent"], controls, begin);
 }

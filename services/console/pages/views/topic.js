@@ -14,6 +14,16 @@ import { RecordBrowser } from "../records/browser.js";
 
 /** @typedef {import("../lib/page.js").Page} Page */
 
+/** @param {TopicDetails} topic */
+function encryptionNotice({ encryption }) {
+  if (!encryption) return null;
+  const { key, is_decrypted: isDecrypted } = encryption;
+  const writes = key ? `New values are encrypted with the key ${key}.` : "New values are stored as plain text.";
+  if (isDecrypted) return notice("", writes);
+  const reads = key ? "You may not decrypt them." : "The topic has no rule, so the proxy decrypts none of its records.";
+  return notice("warn", `${writes} ${reads}`);
+}
+
 /**
  * @param {Page} page
  * @param {TopicDetails} topic
@@ -235,7 +245,7 @@ export function view(page) {
     browser?.setPartitions(topic.partitions_count);
     if (tab === "partitions" || tab === "groups")
       redraw(details, (tab === "groups" ? groups : partitions)(page, topic));
-    return [summary(topic), protection(topic)];
+    return [summary(topic), protection(topic), encryptionNotice(topic)];
   };
   return [
     heading(name, { parent: ["Topics", href(["topics"])], actions, beside: copyButton("name", () => name) }),

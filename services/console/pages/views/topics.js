@@ -41,6 +41,7 @@ function nameOf(topic) {
   return [
     h("a", { href: href(["topics", topic.topic_name]) }, topic.topic_name),
     topic.is_protected && badge(topic.is_internal ? "Internal" : "Protected"),
+    topic.encryption && (topic.encryption.key ? badge(`Key ${topic.encryption.key}`, "good") : badge("Plain text")),
     topic.offline_count > 0
       ? badge(`${topic.offline_count} offline`, "bad")
       : topic.under_replicated_count > 0 && badge(`${topic.under_replicated_count} under-replicated`, "warn"),
