@@ -1,10 +1,14 @@
 #include "common/encoding/json.h"
 
 #include <algorithm>
+#include <charconv>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <span>
 #include <spanstream>
+#include <utility>
 
+#include "common/encoding/json_grammar.h"
 #include "common/encoding/text_encoding.h"
 #include "common/resources/large_work.h"
 #include "common/resources/memory_shares.h"
@@ -23,6 +27,58 @@ std::string place_of(std::string_view text, std::size_t at) {
   return concat("line ", std::ranges::count(before, '\n') + 1, ", column ", characters + 1);
 }
 
+struct MaskedNumber {
+  std::size_t end;
+  std::string_view text;
+};
+
+// Whether the token is a well-formed number outside the range of a double.
+bool exceeds_double(std::string_view token) {
+  double number = 0;
+  if (std::from_chars(token.begin(), token.end(), number).ec != std::errc::result_out_of_range) return false;
+  std::string shape;  // two digits of each part are enough for the grammar
+  std::size_t digits = 0;
+  for (const char letter : token) {
+    digits = letter >= '0' && letter <= '9' ? digits + 1 : 0;
+    if (digits <= 2) shape += letter;
+  }
+  return is_valid(shape);
+}
+
+// Whether the text begins with the escape of one of the 1024 surrogates from `first` on.
+bool begins_with_surrogate(std::string_view text, unsigned first) {
+  unsigned unit = 0;
+  if (text.size() >= 6 && text.starts_with("\\u"))
+    std::from_chars(text.data() + 2, text.data() + 6, unit, 16);
+  return unit >= first && unit < first + 1024;
+}
+
+// Replaces the well-formed parts that the library refuses. All offsets stay the same.
+std::string mask_for_library(std::string_view text, std::vector<MaskedNumber>& numbers) {
+  constexpr unsigned kHigh = 0xd800, kLow = 0xdc00;
+  std::string masked(text);
+  bool is_quoted = false;
+  for (std::size_t at = 0, size = 0; at < text.size(); at += size) {
+    const std::string_view rest = text.substr(at);
+    size = 1;
+    if (rest[0] == '"') {
+      is_quoted = !is_quoted;
+    } else if (rest[0] == '\\') {
+      const bool is_high = begins_with_surrogate(rest, kHigh);
+      const bool is_pair = is_high && begins_with_surrogate(rest.substr(6), kLow);
+      if (!is_pair && (is_high || begins_with_surrogate(rest, kLow))) masked.replace(at + 2, 4, "fffd");
+      size = is_pair ? 12 : 2;
+    } else if (!is_quoted && std::string_view("-0123456789").contains(rest[0])) {
+      const std::string_view token = rest.substr(0, rest.find_first_not_of("0123456789+-.eE"));
+      size = token.size();
+      if (!exceeds_double(token)) continue;
+      masked.replace(at, size, size, '0')[at + 1] = '.';
+      numbers.push_back({at + size, token});
+    }
+  }
+  return masked;
+}
+
 // Builds a value from the parser's events. The library's own builder accepts duplicate fields and any depth,
 // and its time is quadratic in the number of fields.
 struct JsonBuilder final : Value::json_sax_t {
@@ -35,7 +91,8 @@ struct JsonBuilder final : Value::json_sax_t {
   const std::string_view text;
   std::ispanstream in;
   const Rules& rules;
-  std::size_t start = 0;  // of the value
+  std::size_t start = 0;                 // of the value
+  std::span<const MaskedNumber> masked;  // that are still to come
   std::vector<Level> open;
   Value value;
   std::string error;
@@ -67,6 +124,10 @@ struct JsonBuilder final : Value::json_sax_t {
   bool number_integer(std::int64_t number) override { return add(number); }
   bool number_unsigned(std::uint64_t number) override { return add(number); }
   bool number_float(double number, const std::string& written) override {
+    if (!masked.empty() && masked.front().end <= bytes_read()) {
+      const std::string_view original = std::exchange(masked, masked.subspan(1)).front().text;
+      return add(Value::binary({original.begin(), original.end()}));
+    }
     return add(!rules.keeps_number_text || Value(number).dump() == written
                    ? Value(number)
                    : Value::binary({written.begin(), written.end()}));
@@ -129,8 +190,10 @@ struct JsonBuilder final : Value::json_sax_t {
 };
 
 Result<std::vector<Value>, std::string> parse_values(std::string_view text, const Rules& rules,
-                                                     bool is_stream) {
+                                                     bool is_stream,
+                                                     std::span<const MaskedNumber> masked = {}) {
   JsonBuilder builder(text, rules);
+  builder.masked = masked;
   std::vector<Value> values;
   do {
     if (!values.empty() && !is_stream)
@@ -162,6 +225,17 @@ Result<std::vector<Value>, std::string> parse_stream(std::string_view text, cons
 
 Result<Value, std::string> parse(std::string_view text, const Rules& rules) {
   auto values = parse_values(text, rules, false);
+  if (!values) return unexpected(std::move(values.error()));
+  return std::move(values->front());
+}
+
+Result<Value, std::string> parse_well_formed(std::string_view text, const Rules& rules) {
+  auto value = parse(text, rules);
+  if (value) return value;
+  std::vector<MaskedNumber> numbers;
+  const std::string masked = mask_for_library(text, numbers);
+  if (masked == text) return value;
+  auto values = parse_values(masked, rules, false, numbers);
   if (!values) return unexpected(std::move(values.error()));
   return std::move(values->front());
 }

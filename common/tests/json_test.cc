@@ -4,6 +4,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/encoding/json_grammar.h"
+
 namespace barnabas {
 namespace {
 
@@ -35,6 +37,24 @@ TEST(JsonRules, DuplicatesCanBeRefusedInTheOutermostObjectAlone) {
   EXPECT_FALSE(json::parse(R"({"x":{"a":1,"a":2}})"));
   EXPECT_TRUE(json::parse(R"({"x":{"a":1,"a":2}})", {.allows_nested_duplicates = true}));
   EXPECT_FALSE(json::parse(R"({"x":{},"x":{}})", {.allows_nested_duplicates = true}));
+}
+
+TEST(JsonGrammar, HugeNumbersKeepTheirText) {
+  for (const std::string& text : std::vector<std::string>{
+           "1e999", std::string(400, '9'), R"([0.5,-1.5E+999,0.000,1e-999,{"\"1e999":2e999},1.5])"})
+    EXPECT_EQ(json::print(json::parse_well_formed(text).value()), text);
+}
+
+TEST(JsonGrammar, OnlyHalfPairsAreReplaced) {
+  EXPECT_EQ(json::parse_well_formed(R"("\ud83d\ud83d\uDE00\uDE00\\ud83d\ud83d")").value(),
+            "\uFFFD\U0001F600\uFFFD\\ud83d\uFFFD");
+}
+
+TEST(JsonGrammar, MalformedTextIsRefusedAtItsPlace) {
+  for (const char* text : {"01e999", "1.e999", "--1e999", "+1e999", ".1e999", "1e999e", "1e999 1",
+                           R"("\ud83")", R"("\ud83d)", R"("\ud83d\)", R"(\ud83d)"})
+    EXPECT_FALSE(json::parse_well_formed(text)) << text;
+  EXPECT_EQ(json::parse_well_formed("[1e999,]").error(), json::parse("[1e100,]").error());
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
 // JSON Schema as a Schema.
+#include "common/encoding/json_grammar.h"
 #include "serde/java_json.h"
 #include "serde/json_schema/documents.h"
 
@@ -59,7 +60,8 @@ class JsonSchema final : public Schema {
   }
 
   Result<void, std::string> validate(ByteView payload) const override {
-    const auto value = document_in(as_text(payload), Form::kStandard, Direction::kToPlain);
+    if (payload.size() > most_converted_bytes()) return unexpected(document_too_large());
+    const auto value = json::parse_well_formed(as_text(payload), kRecordRules);
     if (!value) return unexpected(value.error());
     return json_schema::validate_document(documents, *value, payload.size());
   }

@@ -18,6 +18,12 @@ TEST_F(JsonSchemas, KeepsTheOrderUnlessNormalized) {
             R"({"enum":[1E+3,1E-7,1.5,0.0,-0.050]})");
 }
 
+TEST_F(JsonSchemas, ValidatesHugeNumbersAndHalfPairs) {
+  EXPECT_EQ(verdict(R"({"type":"number","minimum":1e308})", "1e999"), "");
+  EXPECT_NE(verdict(R"({"maximum":1e308})", "1e999"), "");
+  EXPECT_EQ(verdict(R"({"type":"string","maxLength":1})", R"("\ud83d")"), "");
+}
+
 TEST_F(JsonSchemas, RefusalsNameTheFault) {
   EXPECT_THAT(refusal(R"({"type":"text"})"), HasSubstr("'type' must be"));
   EXPECT_THAT(refusal(R"({"properties":{"a":5}})"), HasSubstr("must be an object"));
