@@ -17,7 +17,9 @@ struct TimeOfTurn {
 constexpr std::chrono::milliseconds kMaxTimeOfTurn(20);
 
 // A note of a context.
-struct HasLongWork {};
+struct HasLongWork {
+  bool value = false;
+};
 
 }  // namespace
 
@@ -35,24 +37,32 @@ RecordWork::RecordWork(std::size_t quick_bytes, std::size_t full_bytes)
           std::clamp<std::size_t>(usable_processors() / 2, 1, LargeWork::limits_of_machine().large_turns))) {}
 
 bool RecordWork::run(FilterContext& context, const Resume& resume, Job job) {
+  return run({context.frame,
+              {context.shared_from_this(), &context.is_waiting},
+              context.notes.get<HasLongWork>().value,
+              context.client->notes.get<TimeOfTurn>().used},
+             resume, std::move(job));
+}
+
+bool RecordWork::run(const Caller& caller, const Resume& resume, Job job) {
   const auto began = std::chrono::steady_clock::now();
-  if (context.frame.size() <= quick_bytes_ && context.notes.find<HasLongWork>() == nullptr &&
-      job(context.frame, Allowance::quick(quick_bytes_))) {
-    auto& used = context.client->notes.get<TimeOfTurn>().used;
+  if (caller.frame.size() <= quick_bytes_ && !caller.has_long_work &&
+      job(caller.frame, Allowance::quick(quick_bytes_))) {
+    auto& used = caller.time_of_turn;
     used += std::chrono::steady_clock::now() - began;
     if (used < kMaxTimeOfTurn) return false;
     used = {};
     resume();  // after the other connections of this thread
     return true;
   }
-  context.notes.get<HasLongWork>();
-  context.is_waiting = true;
-  threads_.run([this, weak = context.weak_from_this(), resume, job = std::move(job),
-                frame = Buffer(context.frame.begin(), context.frame.end())]() mutable {
+  caller.has_long_work = true;
+  *caller.is_waiting = true;
+  threads_.run([this, weak = std::weak_ptr(caller.is_waiting), resume, job = std::move(job),
+                frame = Buffer(caller.frame.begin(), caller.frame.end())]() mutable {
     const auto waiting = weak.lock();
     if (!waiting || is_stopping_) return;
     job(std::exchange(frame, {}), Allowance::full(full_bytes_));
-    waiting->is_waiting = false;
+    *waiting = false;
     resume();
   });
   return true;

@@ -2,9 +2,11 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <compare>
 #include <cstddef>
 #include <functional>
+#include <memory>
 
 #include "common/resources/work_queue.h"
 #include "proxy/filters/allowance.h"
@@ -37,6 +39,15 @@ class RecordWork {
   // Tries the job with a quick allowance, and then with the full one on another thread. Returns as
   // Filter::waits() does.
   bool run(FilterContext& context, const Resume& resume, Job job);
+
+  // The same for a frame without a context.
+  struct Caller {
+    ByteView frame;
+    std::shared_ptr<std::atomic<bool>> is_waiting;  // its owner keeps alive what the job changes
+    bool& has_long_work;                            // of the message
+    std::chrono::nanoseconds& time_of_turn;         // of the connection
+  };
+  bool run(const Caller& caller, const Resume& resume, Job job);
 
  private:
   const std::size_t quick_bytes_, full_bytes_;
