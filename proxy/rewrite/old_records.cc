@@ -4,7 +4,9 @@
 
 #include "protocol/error_code.h"
 #include "records/legacy/down_conversion.h"
+#include "records/legacy/message.h"
 #include "records/legacy/up_conversion.h"
+#include "records/legacy/wrapper.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -32,7 +34,50 @@ std::int16_t error_code_of(RecordError error) {
   return protocol::wire(ErrorCode::kUnknownServerError);
 }
 
+// Decompresses batches and messages while the allowance lasts, and adds the size of messages to
+// `message_bytes`. That costs much less than compressing them again.
+bool unpacks_within(ByteView bytes, Allowance& allowance, std::size_t& message_bytes) {
+  records::BatchSplitter splitter(bytes);
+  for (records::BatchView batch; allowance.may_go_on(message_bytes);) {
+    const std::size_t start = splitter.position();
+    const records::SplitOutcome outcome = splitter.next(batch);
+    if (outcome == records::SplitOutcome::kBatch) {
+      if (!batch.codec_is_known() || !batch.is_compressed()) continue;
+      records::BatchRecords walk(batch, allowance.limits());
+      while (walk.next() != nullptr) continue;
+      allowance.count(batch, walk);
+      continue;
+    }
+    if (outcome != records::SplitOutcome::kLegacy) return true;
+    const auto wrapper = records::parse_message(bytes.subspan(start, splitter.position() - start));
+    if (!wrapper || !wrapper->value || wrapper->codec_number() == 0 ||
+        wrapper->codec_number() >= static_cast<int>(records::Codec::kZstd))
+      continue;
+    records::InnerMessages inner(*wrapper, allowance.limits().max_batch_bytes);
+    auto next = inner.next();
+    for (; next && !next->empty(); next = inner.next()) message_bytes += next->size();
+    if (!next) return false;
+  }
+  return false;
+}
+
 }  // namespace
+
+bool OldProduce::fits(const protocol::ProduceRequest& request, Allowance allowance) {
+  std::size_t bytes = 0;
+  for (const auto& topic : request.topic_data)
+    for (const auto& one : topic.partition_data)
+      if (one.records && !unpacks_within(one.records->contiguous(), allowance, bytes)) return false;
+  return true;
+}
+
+bool OldFetch::fits(const protocol::FetchResponse& response, Allowance allowance) {
+  std::size_t bytes = 0;
+  for (const auto& topic : response.responses)
+    for (const auto& one : topic.partitions)
+      if (one.records && !unpacks_within(one.records->contiguous(), allowance, bytes)) return false;
+  return true;
+}
 
 void OldProduce::ask(protocol::ProduceRequest& request) {
   std::size_t all_bytes = 0, count = 0;
@@ -63,13 +108,14 @@ void OldProduce::ask(protocol::ProduceRequest& request) {
 }
 
 void OldProduce::answer(protocol::ProduceResponse& response) const {
+  if (answered_.empty()) return;
+  std::map<std::string, std::size_t> indexes;
+  for (std::size_t at = 0; at < response.responses.size(); ++at)
+    indexes.emplace(response.responses[at].name, at);
   for (const Answered& own : answered_) {
-    auto topic = std::ranges::find(response.responses, own.topic, [](const auto& one) { return one.name; });
-    if (topic == response.responses.end()) {
-      topic = response.responses.emplace(response.responses.end());
-      topic->name = own.topic;
-    }
-    auto& partition = topic->partition_responses.emplace_back();
+    const auto [index, is_new] = indexes.try_emplace(own.topic, response.responses.size());
+    if (is_new) response.responses.emplace_back().name = own.topic;
+    auto& partition = response.responses[index->second].partition_responses.emplace_back();
     partition.index = own.partition;
     partition.error_code = own.error_code;
     partition.base_offset = -1;

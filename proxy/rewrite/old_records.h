@@ -11,6 +11,7 @@
 #include "protocol/messages/fetch_response.h"
 #include "protocol/messages/produce_request.h"
 #include "protocol/messages/produce_response.h"
+#include "proxy/filters/allowance.h"
 
 namespace barnabas::proxy {
 
@@ -21,6 +22,11 @@ class OldProduce {
   explicit OldProduce(std::int16_t) {}
   void ask(protocol::ProduceRequest& request);
   void answer(protocol::ProduceResponse& response) const;
+  // Whether the allowance is enough for ask() and answer().
+  static bool fits(const protocol::ProduceRequest& request, Allowance allowance);
+  bool fits(const protocol::ProduceResponse&, Allowance allowance) const {
+    return allowance.has_room_for(answered_.size() * sizeof(Answered));
+  }
 
  private:
   struct Answered {
@@ -37,6 +43,7 @@ class OldFetch {
   explicit OldFetch(std::int16_t version) : version_(version) {}
   void ask(const protocol::FetchRequest& request);
   void answer(protocol::FetchResponse& response) const;
+  static bool fits(const protocol::FetchResponse& response, Allowance allowance);
 
  private:
   const std::int16_t version_;

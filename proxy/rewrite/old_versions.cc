@@ -88,6 +88,15 @@ class TypedResponse final : public ChangedResponse {
     return encode_frame(response->header, response->message, version_);
   }
 
+  bool fits([[maybe_unused]] ByteView frame, [[maybe_unused]] Allowance allowance) const override {
+    if constexpr (std::is_base_of_v<SameFields, Rules>) {
+      return true;
+    } else {
+      const auto response = decode_frame<protocol::ResponseHeader, Response>(frame, upstream_version_);
+      return !response || rules_.fits(response->message, allowance);
+    }
+  }
+
  private:
   const std::int16_t upstream_version_;
   const std::int16_t version_;  // of the client
@@ -148,6 +157,13 @@ bool is_old(std::int16_t key, std::int16_t version) {
 
 bool needs_conversion(std::int16_t key, std::int16_t version) {
   return static_cast<ApiKey>(key) == ApiKey::kDescribeCluster || is_old(key, version);
+}
+
+bool conversion_fits(ByteView frame, Allowance allowance) {
+  if (static_cast<ApiKey>(load_be<std::int16_t>(frame.data() + kApiKeyAt)) != ApiKey::kProduce) return true;
+  const auto version = load_be<std::int16_t>(frame.data() + kApiVersionAt);
+  const auto request = decode_frame<protocol::RequestHeader, protocol::ProduceRequest>(frame, version);
+  return !request || OldProduce::fits(request->message, allowance);
 }
 
 Result<ConvertedRequest, std::string> convert_request(ByteView frame) {

@@ -26,5 +26,7 @@ bool needs_conversion(std::int16_t key, std::int16_t version);
 // `frame` is a request with its length for which needs_conversion() is true. The error says what is
 // malformed.
 Result<ConvertedRequest, std::string> convert_request(ByteView frame);
+// Whether the allowance is enough for that.
+bool conversion_fits(ByteView frame, Allowance allowance);
 
 }  // namespace barnabas::proxy

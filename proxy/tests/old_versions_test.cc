@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <future>
+
 #include "protocol/error_code.h"
 #include "protocol/header.h"
 #include "protocol/messages/fetch_request.h"
@@ -14,8 +16,10 @@
 #include "protocol/messages/response_header.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
+#include "proxy/rewrite/old_conversion.h"
 #include "records/batch.h"
 #include "records/legacy/message.h"
+#include "records/legacy/wrapper.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -160,6 +164,32 @@ TEST(OldVersions, ReportsMalformedRequests) {
   const auto converted = convert_request(frame);
   ASSERT_FALSE(converted);
   EXPECT_TRUE(converted.error().starts_with("malformed FetchRequest, version 1: ")) << converted.error();
+}
+
+TEST(OldVersions, PartitionsThatUnpackToManyBytesAreConvertedOnAnotherThread) {
+  const auto gzip = records::Codec::kGzip;
+  const Buffer packed =
+      records::compress_messages(gzip, 1, message_set(std::string(kQuickConversionBytes / 2, 'x')));
+  Buffer set;
+  records::append_message(
+      set, {0, 1, records::message_attributes(1, gzip, records::TimestampType::kCreateTime), 1000,
+            std::nullopt, ByteView(packed)});
+  protocol::ProduceRequest request;
+  auto& partitions = request.topic_data.emplace_back().partition_data;
+  partitions.emplace_back().records = Payload::own(Buffer(set));
+  EXPECT_TRUE(conversion_fits(request_of(request, 2), Allowance::full(kQuickConversionBytes)));
+  partitions.emplace_back().records = Payload::own(Buffer(set));
+  const Buffer frame = request_of(request, 2);
+
+  std::promise<std::thread::id> resumed;
+  RecordWork work(kQuickConversionBytes);
+  OldConversion<ConvertedRequest> conversion;
+  ASSERT_FALSE(conversion.begin(
+      &work, frame, [&] { resumed.set_value(std::this_thread::get_id()); }, conversion_fits,
+      convert_request));
+  EXPECT_NE(resumed.get_future().get(), std::this_thread::get_id());
+  EXPECT_EQ(conversion.take().value().value().frame, convert_request(frame).value().frame);
+  EXPECT_FALSE(conversion.has_begun());
 }
 
 }  // namespace
