@@ -51,7 +51,8 @@ VirtualCluster::VirtualCluster(ClusterSettings settings, ClusterSecurity securit
           .login = login_.rules ? &login_ : nullptr,
           .upstream_security = security_.upstream,
           .follows_logins = !login_.ends_sasl && filters()->settings().uses_principals(),
-          .connection_max_age_ms = settings_.connection_max_age_ms} {
+          .connection_max_age_ms = settings_.connection_max_age_ms,
+          .conversions = std::make_unique<RecordWork>(kQuickConversionBytes)} {
   follow_clients(settings_.timeline);
   faults_.set(settings_.faults);
 }

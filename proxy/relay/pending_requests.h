@@ -27,7 +27,7 @@ struct PendingRequest {
   Buffer answer = {};  // a response of the proxy itself, with its length; empty: the upstream responds
   std::shared_ptr<FilterChain> filters = {};           // of the filter context
   std::shared_ptr<FilterContext> filter_context = {};  // while there are filters
-  std::unique_ptr<ChangedResponse> conversion = {};    // if the client asked in an old version
+  std::shared_ptr<ChangedResponse> conversion = {};    // if the client asked in an old version
 };
 
 // First in, first out. Keeps no memory while it is empty, since most connections are idle. Single-threaded.

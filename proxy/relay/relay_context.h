@@ -19,6 +19,7 @@
 #include "proxy/login/login_context.h"
 #include "proxy/relay/live_connections.h"
 #include "proxy/relay/proxy_header.h"
+#include "proxy/rewrite/old_conversion.h"
 #include "proxy/rewrite/responses.h"
 #include "security/client_security.h"
 
@@ -62,6 +63,7 @@ struct RelayContext {
   const std::shared_ptr<const security::ClientSecurity> upstream_security = {};
   bool follows_logins = false;  // the filters need the principals of logins at the brokers
   std::int64_t connection_max_age_ms = -1;
+  std::unique_ptr<RecordWork> conversions = {};  // null: also long ones run on the connection's thread
 };
 
 }  // namespace barnabas::proxy

@@ -212,7 +212,13 @@ FrameAction RequestRelay::collect(ByteView head, std::size_t size) {
   if (const auto waited = std::exchange(waiting_, nullptr)) {
     prepared = std::move(*waited);
   } else if (needs_conversion(key_of(head), version_of(head))) {
-    auto converted = convert_request(head);
+    auto outcome = conversion_.has_begun()
+                       ? conversion_.take()
+                       : conversion_.begin(context_.conversions.get(), head, exchange_.resume,
+                                           conversion_fits, convert_request);
+    exchange_.request_waits = !outcome;
+    if (!outcome) return {FrameAction::Kind::kPause};
+    auto& converted = *outcome;
     if (!converted) return {FrameAction::Kind::kFail, 0, std::move(converted.error())};
     prepared.converted = std::move(*converted);
   }

@@ -47,6 +47,7 @@ class RequestRelay final : public FrameVisitor {
 
   const RelayContext& context_;
   Exchange& exchange_;
+  OldConversion<ConvertedRequest> conversion_;
   std::shared_ptr<FilterChain> filters_;           // of the current request
   std::shared_ptr<Client> client_;                 // for the filters, from their first request on
   std::shared_ptr<Notes> lasting_notes_;           // of each client_

@@ -62,6 +62,7 @@ FrameAction ResponseRelay::follow_write(EncryptedWrite& write, ByteView frame) {
 // Changes the response once it is whole. This cannot wait for on_whole(), which cannot pause.
 FrameAction ResponseRelay::collect(ByteView head, std::size_t size, bool is_filtered) {
   if (head.size() < size) return {FrameAction::Kind::kWhole};
+  if (conversion_.has_begun()) return take_converted(conversion_.take());
   const PendingRequest& request = exchange_.pending.front();
   auto rewritten =
       rewrite_response(static_cast<protocol::ApiKey>(request.key), request.version, head, context_.rules);
@@ -76,12 +77,20 @@ FrameAction ResponseRelay::collect(ByteView head, std::size_t size, bool is_filt
     if (!filtered.frame.empty()) changed = std::move(filtered.frame);
     exchange_.take_delay(filter_context);
   }
-  if (request.conversion) {
-    auto converted = request.conversion->convert(changed.empty() ? head : changed);
-    if (!converted) return {FrameAction::Kind::kFail, 0, std::move(converted.error())};
-    changed = std::move(*converted);
+  if (const auto& rules = request.conversion) {
+    return take_converted(conversion_.begin(
+        context_.conversions.get(), changed.empty() ? head : changed, exchange_.resume,
+        [rules](ByteView frame, Allowance allowance) { return rules->fits(frame, allowance); },
+        [rules](ByteView frame) { return rules->convert(frame); }));
   }
   changed_ = std::move(changed);
+  return {FrameAction::Kind::kWhole};
+}
+
+FrameAction ResponseRelay::take_converted(OldConversion<Buffer>::Outcome outcome) {
+  if (!outcome) return {FrameAction::Kind::kPause};
+  if (!*outcome) return {FrameAction::Kind::kFail, 0, std::move(outcome->error())};
+  changed_ = std::move(**outcome);
   return {FrameAction::Kind::kWhole};
 }
 

@@ -29,9 +29,11 @@ class ResponseRelay final : public FrameVisitor {
  private:
   FrameAction follow_write(EncryptedWrite& write, ByteView frame);
   FrameAction collect(ByteView head, std::size_t size, bool is_filtered);
+  FrameAction take_converted(OldConversion<Buffer>::Outcome outcome);
 
   const RelayContext& context_;
   Exchange& exchange_;
+  OldConversion<Buffer> conversion_;
   std::unique_ptr<EndpointHider> hider_;  // while a long Fetch response passes
   Buffer changed_;                        // replaces a collected response, from on_head() to on_whole()
   Buffer next_pieces_;      // a request that takes the place of the answered one, until on_end()

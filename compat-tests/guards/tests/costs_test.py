@@ -31,6 +31,11 @@ def packed(value, count=1, key=b""):
     return struct.pack(">qiibI", 0, len(rest) + 9, -1, 2, crc32c(rest)) + rest
 
 
+def message(codec, value):
+    body = struct.pack(">bbii", 0, codec, -1, len(value)) + value
+    return struct.pack(">qiI", 0, len(body) + 4, zlib.crc32(body)) + body
+
+
 def text(size):
     return b'"' + b"x" * size + b'"'
 
@@ -131,13 +136,22 @@ def test_validation_counts_the_values_before_it_parses(start):
     assert produce(client, packed(b"[" + b"[]," * 4_000_000 + b"1]")) == [INVALID_RECORD]
     assert memory_mib(proxy, "VmHWM") < before + 100  # with room for a sanitizer
     assert not produce(client, packed(b'"\\"' + b"," * 3 * MIB + b'"'))
+    assert not produce(client, packed(b"1e999"), packed(rb'"\ud83d"'))
 
 
 def test_the_partitions_of_an_old_request_share_one_limit(start):
-    def message(codec, value):
-        body = struct.pack(">bbii", 0, codec, -1, len(value)) + value
-        return struct.pack(">qiI", 0, len(body) + 4, zlib.crc32(body)) + body
     _, client = start(ENCRYPT)
     messages = message(1, gzip.compress(message(0, bytes(MIB)) * 17, 4))
     assert not produce(client, messages, version=1)
     assert produce(client, *[messages] * 8, version=1) == [TOO_LARGE] * 8
+
+
+def test_long_conversions_leave_the_io_thread(start):
+    writer, client = start("", "writer")
+    messages = message(1, gzip.compress(message(0, b"old!" + bytes(10_000)) * 6000, 4))
+    assert not produce(client, messages, version=1)
+    assert io_share(writer) < 0.5
+    reader, client = start("", "reader")
+    [(error, fetched)] = fetch(client, "orders", version=1)
+    assert (error, gzip.decompress(fetched[26:]).count(b"old!")) == (0, 6000)
+    assert io_share(reader) < 0.5
