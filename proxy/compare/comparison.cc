@@ -17,6 +17,7 @@ Comparison::Comparison(ComparisonOptions options, const Clock& clock)
       threads_({.threads = 1, .name = "compare"}),
       context_(new ShadowContext{.thread = {threads_, threads_.shared_loop(0)},
                                  .servers = options_.servers,
+                                 .withholds_credentials = options_.withholds_credentials,
                                  .counters = counters_,
                                  .log = log_,
                                  .budget = std::make_shared<network::MemoryBudget>(kMaxComparedBytes)}),

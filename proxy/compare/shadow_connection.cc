@@ -4,7 +4,9 @@
 #include <chrono>
 #include <utility>
 
+#include "client/admin/configs.h"
 #include "client/versions.h"
+#include "common/logging.h"
 #include "protocol/header.h"
 #include "protocol/messages/request_header.h"
 #include "protocol/messages/response_header.h"
@@ -22,6 +24,24 @@ constexpr std::chrono::seconds kReconnectDelay(1);      // after a failed attemp
 
 std::chrono::milliseconds timeout_of(ApiKey api) {
   return api == ApiKey::kJoinGroup || api == ApiKey::kSyncGroup ? kRebalanceTimeout : kResponseTimeout;
+}
+
+const Logger shadow_logger("proxy.compare");
+
+// Whether the request or its response can have a password, a token or a private key.
+bool may_have_credentials(ApiKey api, Message& request) {
+  if (api == ApiKey::kAlterConfigs || api == ApiKey::kIncrementalAlterConfigs) {
+    bool is_for_broker = false;  // the secrets of plugins can have any name
+    request["resources"].for_each([&](const Field& resource) {
+      is_for_broker |= resource["resource_type"].number() == std::to_underlying(client::ConfigType::kBroker);
+    });
+    return is_for_broker;
+  }
+  // After a handshake, the second cluster would accept only the login.
+  return api == ApiKey::kSaslHandshake || api == ApiKey::kSaslAuthenticate ||
+         api == ApiKey::kAlterUserScramCredentials || api == ApiKey::kCreateDelegationToken ||
+         api == ApiKey::kRenewDelegationToken || api == ApiKey::kExpireDelegationToken ||
+         api == ApiKey::kDescribeDelegationToken;
 }
 
 }  // namespace
@@ -88,6 +108,13 @@ ShadowConnection::ExchangePtr ShadowConnection::read_request(const CopiedFrame& 
   if (gave_up_ || !request || !header.decode(reader, protocol::request_header_version(*api, version)) ||
       !request->decode(reader))
     return nullptr;
+  if (context_->withholds_credentials && may_have_credentials(api->key, *request)) {
+    if (!std::exchange(context_->has_withheld, true))
+      shadow_logger.warn(
+          "compare_with has no TLS, so it gets no logins or other credentials; give it a listener without a "
+          "login");
+    return nullptr;
+  }
   // The second cluster would tell a client that names the first one to bootstrap again.
   if (api->key == ApiKey::kApiVersions && (*request)["node_id"] && (*request)["node_id"].number() != -1)
     return nullptr;

@@ -30,12 +30,14 @@ struct CompareCounters {
 struct ShadowContext {
   const client::ThreadContext thread;
   const std::vector<client::Address> servers;
+  const bool withholds_credentials;
   CompareCounters& counters;
   DifferenceLog& log;
   // For copies of requests and responses until they are compared.
   const std::shared_ptr<network::MemoryBudget> budget;
 
   bool is_on = true;
+  bool has_withheld = false;
   client::ClusterNodes nodes = {};  // empty until the second cluster has answered
   Identifiers identifiers = {};
   Order order = {};
