@@ -88,19 +88,28 @@ auto CheckedCluster::read_logs() -> Outcome<void> {
   return {};
 }
 
-auto CheckedCluster::read_retention() -> Outcome<void> {
-  if (topics.empty()) return {};
+auto CheckedCluster::read_settings() -> Outcome<void> {
+  constexpr std::size_t kTopicsAtOnce = 1000;
   std::vector<client::ConfigResource> resources;
   for (const client::Topic& topic : topics) {
     resources.push_back({.name = topic.name});
     retention[topic.name] = {};
+    std::int64_t& replicas = settings[topic.name].replicas;
+    for (const client::Partition& one : topic.partitions)
+      if (replicas == 0 || std::ssize(one.replicas) < replicas) replicas = std::ssize(one.replicas);
+    if (resources.size() < kTopicsAtOnce && &topic != &topics.back()) continue;
+    const auto found = requester_->call(client::describe_configs(resources));
+    if (!found) return unexpected(found.error());
+    resources.clear();
+    for (const auto& [resource, entries] : *found) {
+      if (!entries) continue;
+      retention[resource.name] = retention_in(*entries);
+      for (const client::ConfigEntry& entry : *entries)
+        if (entry.value)
+          settings[resource.name].values[entry.name] = {
+              std::string(*entry.value), client::source_of(entry) == client::ConfigSource::kDefault};
+    }
   }
-  const std::vector<std::string> keys{"cleanup.policy", "retention.ms", "retention.bytes",
-                                      "delete.retention.ms"};
-  const auto found = requester_->call(client::describe_configs(resources, {.keys = keys}));
-  if (!found) return unexpected(found.error());
-  for (const auto& [resource, entries] : *found)
-    if (entries) retention[resource.name] = retention_in(*entries);
   return {};
 }
 

@@ -15,6 +15,7 @@
 #include "client/cluster.h"
 #include "client/leaders.h"
 #include "common/function_ref.h"
+#include "proxy/switch/topic_notes.h"
 
 namespace barnabas::proxy {
 
@@ -49,8 +50,8 @@ class CheckedCluster {
   Outcome<void> read_topics(FunctionRef<bool(const std::string& topic)> wanted);
   // Fills `logs` and `unreadable` for them.
   Outcome<void> read_logs();
-  // Fills `retention` for them.
-  Outcome<void> read_retention();
+  // Fills `settings` and `retention` for them.
+  Outcome<void> read_settings();
   // The first offset that retention.ms still keeps, for those of the partitions where that is known.
   std::map<TopicPartition, std::int64_t> first_retained(const std::vector<TopicPartition>& partitions);
 
@@ -65,6 +66,7 @@ class CheckedCluster {
   std::map<TopicPartition, Log> logs;
   std::map<TopicPartition, client::Error> unreadable;
   std::map<std::string, Retention> retention;
+  std::map<std::string, TopicSettings> settings;
 
  private:
   // Repeats the call while coordinators load.

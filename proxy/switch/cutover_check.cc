@@ -14,8 +14,10 @@ namespace {
 
 constexpr std::chrono::seconds kComparisonTime(5);
 // MirrorMaker does not copy these under their own names.
-constexpr std::string_view kNeverMirrored[] = {"__*", "mm2-*.internal", "*.checkpoints.internal",
-                                               "heartbeats"};
+constexpr std::string_view kNeverMirrored[] = {"__*", "heartbeats"};
+// Each cluster has its own, and no application needs their records.
+constexpr std::string_view kTopicsOfOneCluster[] = {"mm2-*.internal", "*.checkpoints.internal",
+                                                    "__remote_log_metadata"};
 
 bool has_members(const client::GroupListing& group) {
   return group.state != "Empty" && group.state != "Dead";
@@ -79,8 +81,8 @@ class CutoverChecker {
   }
 
   void run(CommitCopy copy) {
-    if (!check(target_.read_retention(), "the target's settings") ||
-        !check(source_.read_retention(), "the topics' settings"))
+    if (!check(target_.read_settings(), "the target's settings") ||
+        !check(source_.read_settings(), "the topics' settings"))
       return;
     // In this order, each copy has its original before the source's end.
     if (!check(target_.read_logs(), "the target") || !check(source_.read_logs(), "the current cluster"))
@@ -103,6 +105,9 @@ class CutoverChecker {
       if (check(present, concat("group ", twin.id, " in the target"))) find_stale(twin, *present, {});
     }
     for (const client::Topic& topic : target_.topics) compare_retention(topic.name);
+    for (const std::string& topic : check_.ignored_topics)
+      if (!is_among(kTopicsOfOneCluster, topic)) notes_.add_left_behind(topic);
+    check_.notes = notes_.sentences();
     renew_time();
     check_.is_complete = true;
     if (copy == CommitCopy::kNever || (copy == CommitCopy::kWithoutObstacles && check_.obstacle_count > 0))
@@ -135,7 +140,7 @@ class CutoverChecker {
 
   bool is_wanted(const std::string& topic) const {
     return is_within_tenants(running_.filters, topic) && !is_among(kNeverMirrored, topic) &&
-           !is_among(running_.unmirrored_topics, topic);
+           !is_among(kTopicsOfOneCluster, topic) && !is_among(running_.unmirrored_topics, topic);
   }
 
   bool is_in_source(const std::string& topic) const {
@@ -166,6 +171,7 @@ class CutoverChecker {
     if (moved.shown_id.is_zero()) moved.shown_id = moved.id;
     moved.partitions.resize(topic.partitions.size());
     TopicPartition partition{topic.name, -1};
+    std::int64_t duplicates = 0, shift_error = 0;
     for (PartitionShift& place : moved.partitions) {
       ++partition.partition;
       const PartitionShift earlier = std::exchange(place, {});
@@ -180,7 +186,15 @@ class CutoverChecker {
       place = {earlier_shift + match.shift, log->second.first, log->second.end};
       place.source_first = earlier.lowest_position(source_.logs.at(partition).first);
       if (match.is_ready) ++check_.partitions_ready;
+      const ComparedPartition& compared = comparison_.partitions.at(partition);
+      duplicates += compared.matcher.duplicates(log->second.first);
+      // Until the copy is complete, its shift includes the mirror's lag.
+      const std::int64_t shift = match.is_ready ? match.shift : INT64_MIN;
+      const std::int64_t first = source_.logs.at(partition).first;
+      shift_error = std::max(shift_error, compared.matcher.shift_error(first, compared.source.next, shift));
     }
+    notes_.add_copy(topic.name, duplicates, shift_error);
+    notes_.compare(topic.name, source_.settings.at(topic.name), target_.settings.at(topic.name));
   }
 
   void compare_retention(const std::string& topic) {
@@ -365,6 +379,7 @@ class CutoverChecker {
   CheckedCluster &source_, &target_;
   Comparison& comparison_;
   CutoverCheck& check_;
+  TopicNotes notes_;
   std::map<TopicPartition, Match> matches_;
   std::map<TopicPartition, std::int64_t> first_retained_;
   std::vector<std::pair<client::GroupListing, client::CommittedOffsets>> commits_;

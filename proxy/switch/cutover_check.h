@@ -44,6 +44,7 @@ struct CutoverCheck {
   std::size_t offsets = 0, offsets_left = 0;  // of the longer logs, and those not compared yet
   std::size_t groups = 0, groups_ready = 0;
   std::vector<std::string> ignored_topics;
+  std::vector<std::string> notes;  // of TopicNotes; they neither stop a switch nor keep the hold
   Translation translation;
 };
 

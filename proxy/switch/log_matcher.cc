@@ -162,6 +162,7 @@ bool LogMatcher::pass_copy(const RecordMark& copy, std::int64_t cleaned) {
     older_end_ = copy.offset + 1;
     remember(copy);
   } else if (has_match() && copy.is_copy_of(last_original_)) {
+    count_extra(copy, cleaned);
     if (may_be_replaced)  // they were part of this replay
       std::erase_if(surplus_, [this](const auto& one) { return one.second.offset > last_copy_.offset; });
     surplus_.erase(copy.key);
@@ -176,6 +177,7 @@ bool LogMatcher::pass_copy(const RecordMark& copy, std::int64_t cleaned) {
     surplus_.erase(copy.key);
   } else if (may_be_replaced) {
     ++unmatched_copies_;
+    count_extra(copy, cleaned);
     const auto latest = latest_.find(copy.key);
     // A cleaned tombstone leaves a gap here, and no earlier record of its key. Any other may be a replay.
     const bool is_key_gone = cleaned > last_original_.cleaned && latest == latest_.end() && !remembers(copy);
@@ -184,11 +186,24 @@ bool LogMatcher::pass_copy(const RecordMark& copy, std::int64_t cleaned) {
     else
       await_replacement(surplus_, copy, copy.is_tombstone && is_key_gone);
   } else if (remembers(copy) || may_be_forgotten(copy)) {
+    count_extra(copy, cleaned);
     replay_ = replay_.value_or(copy.offset);
   } else {
     return false;
   }
   return true;
+}
+
+// Each cleaned original explains one copy, unless that copy goes back in time to a known record.
+void LogMatcher::count_extra(const RecordMark& copy, std::int64_t cleaned) {
+  const bool goes_back =
+      !copy.has_append_time && copy.timestamp_ms < last_original_.timestamp_ms && remembers(copy);
+  if (!goes_back && copies_of_cleaned_ < cleaned) {
+    ++copies_of_cleaned_;
+    return;
+  }
+  ++duplicates_;
+  last_duplicate_ = copy.offset;
 }
 
 void LogMatcher::await_replacement(Keys& keys, const RecordMark& record, bool may_be_last) {
@@ -237,6 +252,14 @@ std::int64_t LogMatcher::least_shift(std::int64_t first) const {
   for (const Run& run : runs_)
     if (run.last_original >= first) shift = std::max(shift, run.shift);
   return shift;
+}
+
+std::int64_t LogMatcher::shift_error(std::int64_t first, std::int64_t end, std::int64_t shift) const {
+  if (least_shift(first) == INT64_MIN) return 0;
+  std::int64_t lowest = end - next_copy_;
+  for (const Run& run : runs_)
+    if (run.last_original >= first) lowest = std::min(lowest, run.shift);
+  return std::max({shift, end - next_copy_, least_shift(first)}) - lowest;
 }
 
 std::int64_t LogMatcher::expired_end(std::int64_t target_first) const {

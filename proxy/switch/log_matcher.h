@@ -67,6 +67,14 @@ class LogMatcher {
 
   bool has_match() const { return !runs_.empty(); }
   bool has_dropped_keys() const { return has_dropped_keys_; }
+  // How many copies repeat an earlier one; 0 once the target has deleted them all. After compaction or
+  // retention, it is an estimate.
+  std::int64_t duplicates(std::int64_t target_first) const {
+    return last_duplicate_ < target_first ? 0 : duplicates_;
+  }
+  // By how many offsets a position from `first` to `end` can fall before its copy, if all get one shift of at
+  // least `shift`. The originals before `end` have been taken.
+  std::int64_t shift_error(std::int64_t first, std::int64_t end, std::int64_t shift = INT64_MIN) const;
   // The offset in the target from which a reader gets all originals from `position` on.
   std::int64_t place_of(std::int64_t position) const;
   // The least number that takes each position from `first` on to its first copy, or before it.
@@ -96,6 +104,7 @@ class LogMatcher {
   bool original_goes_first(const MarkQueue& originals, const MarkQueue& copies) const;
   void pass_original(const RecordMark& original);
   bool pass_copy(const RecordMark& copy, std::int64_t cleaned);
+  void count_extra(const RecordMark& copy, std::int64_t cleaned);
   void await_replacement(Keys& keys, const RecordMark& record, bool may_be_last);
   void remember(const RecordMark& record);
   bool remembers(const RecordMark& copy) const;
@@ -109,6 +118,7 @@ class LogMatcher {
   std::int64_t expired_ = 0, cleaned_ = 0, cleaned_at_match_ = 0;  // counts of originals without a copy
   std::int64_t expired_end_ = 0, older_end_;
   std::int64_t unmatched_copies_ = 0;  // since the latest match
+  std::int64_t duplicates_ = 0, last_duplicate_ = -1, copies_of_cleaned_ = 0;
   Keys missing_, surplus_;
   Keys latest_;  // matched in a cleaned source
   bool has_dropped_keys_ = false;

@@ -74,6 +74,33 @@ TEST(SwitchMatcher, AReplayMustNotEndAtATombstone) {
   EXPECT_TRUE(accepts("x.A", "xTATA"));
 }
 
+TEST(SwitchMatcher, CountsDuplicatesAndTheErrorOfOneShift) {
+  const auto expect = [](std::string_view source, std::string_view target, int duplicates, int error) {
+    SCOPED_TRACE(target);
+    LogMatcher matcher({});
+    EXPECT_TRUE(is_complete(matcher, spelled(source), spelled(target)));
+    EXPECT_EQ(matcher.duplicates(0), duplicates);
+    EXPECT_EQ(matcher.duplicates(std::ssize(target)), 0);
+    EXPECT_EQ(matcher.shift_error(0, std::ssize(source)), error);
+  };
+  expect("aabb", "aabb", 0, 0);
+  expect("abcd", "abcabcd", 3, 3);
+  expect("abcd", "abcdcd", 2, 2);
+  expect("ab-cd-", "abcd", 0, 2);
+  expect("x...A", "xA", 0, 3);
+  expect("x..C", "xABC", 0, 0);
+  expect("x..C", "xABCABC", 3, 3);
+}
+
+TEST(SwitchMatcher, FindsDuplicatesInTheCopyOfACleanedLog) {
+  Marks source = spelled("......ABC"), target = spelled("ABCABC");
+  for (Marks* log : {&source, &target})
+    for (RecordMark& one : *log) one.timestamp_ms = static_cast<std::int64_t>(one.content);
+  LogMatcher matcher({});
+  EXPECT_TRUE(is_complete(matcher, source, target));
+  EXPECT_GE(matcher.duplicates(0), 2);
+}
+
 // Two logs with a random history.
 struct Mirror {
   explicit Mirror(unsigned seed) : random(seed) {}
@@ -148,6 +175,7 @@ TEST(SwitchMatcher, ReplaysGetTheLeastShiftWithAnyMemory) {
     LogMatcher matcher({.memory = seed % 2 == 0 ? 8U : 4096U});
     ASSERT_TRUE(is_complete(matcher, mirror.source, mirror.target)) << seed;
     EXPECT_TRUE(mirror.skips_nothing(matcher)) << seed;
+    EXPECT_EQ(matcher.duplicates(0), std::ssize(mirror.target) - std::ssize(mirror.source)) << seed;
     if (seed % 3 != 0) continue;
     std::int64_t least = INT64_MIN;
     for (const auto& [copy, original] : mirror.origin) least = std::max(least, original - copy);
@@ -175,6 +203,7 @@ TEST(SwitchMatcher, EitherSideMayBeCleaned) {
       std::erase_if(mirror.source, [&](const RecordMark& one) { return latest[one.key] != one.offset; });
     }
     EXPECT_TRUE(is_accepted) << seed;
+    EXPECT_TRUE(seed % 4 == 1 || matcher.duplicates(0) == 0) << seed;
     EXPECT_TRUE(!is_accepted || mirror.skips_nothing(matcher)) << seed;
   }
   EXPECT_LE(refused, kSeeds / 100);
