@@ -38,6 +38,7 @@ json::Value cutover_check_json(const CutoverCheck& cutover_check) {
           {"groups", known(cutover_check.groups)},
           {"groups_ready", known(cutover_check.groups_ready)},
           {"warnings", cutover_check.warnings},
+          {"notes", cutover_check.notes},
           {"ignored_topics", cutover_check.ignored_topics}};
 }
 
@@ -70,6 +71,7 @@ http::Response serve_switch(Proxy& proxy, const Proxy::ClusterPtr& cluster, cons
   audit_change(latest, *request);
   json::Value body = switch_state_json(latest);
   body["warnings"] = done->warnings;
+  body["notes"] = done->notes;
   // The answer to the first request may have been lost, together with its reason to keep the hold.
   body["keep_hold"] = is_current ? running.switch_state.gate->is_closed() : done->keeps_hold;
   body["obstacles"] = done->obstacles;
