@@ -369,6 +369,7 @@ interface SwitchCheck {
   ready: boolean;
   obstacles: string[];
   warnings: string[];
+  notes: string[];
   obstacle_count: number;
   nearly_ready: boolean;
   offsets: number | null;

@@ -108,7 +108,28 @@ def test_a_replay_must_end(proxy, old, new):
     append(at(new), records + records[50:120])
     assert "still repeating" in found(proxy)
     append(at(new), records[120:])
-    assert found(proxy) == ""
+    assert found(proxy) == found(proxy, "warnings") == ""
+    duplicates, offsets = proxy.call("GET", "switch?to=new")["notes"]
+    assert "duplicates" in duplicates
+    assert duplicates.endswith(": orders (about 150).")
+    assert offsets.endswith("records can repeat: orders (about 150 in a partition).")
+
+
+def test_notes_name_settings_and_topics_and_keep_no_hold(proxy, old, new):
+    records = write(old, range(20))
+    append(at(new), records[:10])
+    assert found(proxy, "notes") == ""
+    append(at(new), records[10:])
+    create(old, "__own")
+    create(old, "mm2-offsets.new.internal")
+    configure(old, "message.timestamp.type=LogAppendTime")
+    configure(new, "unclean.leader.election.enable=true")
+    answer = proxy.call("PUT", "switch?to=new")
+    assert (answer["warnings"], answer["keep_hold"]) == ([], False)
+    assert answer["notes"] == [
+        "These topics and their commits stay behind, unless you move them yourself: __own.",
+        "The target has the weaker unclean.leader.election.enable=true instead of false: orders.",
+        "The target has message.timestamp.type=CreateTime instead of LogAppendTime: orders."]
 
 
 @pytest.mark.quick

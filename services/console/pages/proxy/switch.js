@@ -12,7 +12,7 @@ function findings(check) {
     !check.ready && check.nearly_ready && h("p", "", badge("Little is left", "good")),
     check.ready ? h("p", "", badge("Ready", "good")) : shown.map((text) => notice("warn", text)),
     check.obstacle_count > shown.length && h("p", "", `There are ${check.obstacle_count} obstacles in all.`),
-    check.warnings.map((text) => notice("warn", text)),
+    [...check.warnings, ...check.notes].map((text) => notice("warn", text)),
     check.partitions !== null && [
       h("p", "", `Offsets left to compare: ${check.offsets_left} of ${check.offsets}`),
       h("p", "", `Partitions with a complete copy: ${check.partitions_ready} of ${check.partitions}`),
