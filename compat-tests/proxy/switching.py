@@ -102,11 +102,13 @@ def install_mirror_maker() -> None:
 
 
 @contextlib.contextmanager
-def mirror_maker(folder: Path, source: Broker, target: Broker) -> Iterator[None]:
-    """Enters when the target has the topic `orders`."""
+def mirror_maker(folder: Path, source: Broker, target: Broker, brokers: int = 1) -> Iterator[None]:
+    """Enters when the target, which has so many brokers, has the topic `orders`."""
     folder.mkdir()
     text = examples("Start the mirror", {"old:9092": source.address, "new-1:9092": target.address}, PAGE)[0]
-    topics = ["", "checkpoints.topic.", "heartbeats.topic.", "offset-syncs.topic.", "offset.storage.",
+    if brokers < 3:
+        text += f"replication.factor={brokers}\n"
+    topics = ["checkpoints.topic.", "heartbeats.topic.", "offset-syncs.topic.", "offset.storage.",
               "status.storage.", "config.storage."]
     (folder / "mm2.properties").write_text(text + "".join(f"{one}replication.factor=1\n" for one in topics))
     kafka = ROOT / f"build/kafka-{MIRROR_VERSION}"

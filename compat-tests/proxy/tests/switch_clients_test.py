@@ -138,7 +138,7 @@ def test_mirror_maker_from_kafka_to_barnabas_and_back(tmp_path, stack):
     clients = Passengers(stack, proxy, list(PROGRAMS))
     clients.check("before")
     clients.wait_for_commits(proxy)
-    with mirror_maker(tmp_path / "there", kafka, nodes[0]):
+    with mirror_maker(tmp_path / "there", kafka, nodes[0], len(nodes)):
         proxy.call("PUT", "hold?on=true")
         wait("writes are held", lambda: proxy.course()["writes"] == "held")
         proxy.crash()
@@ -158,3 +158,19 @@ def test_mirror_maker_from_kafka_to_barnabas_and_back(tmp_path, stack):
         node.kill()
     clients.check("back")
     check_stored(clients, kafka)
+
+
+def test_the_recipe_keeps_replicas_and_settings(tmp_path, stack):
+    run(ROOT / "dev", "compat", "install", "mirror-maker", seconds=1800)
+    old = stack.enter_context(Broker(tmp_path / "old", SETTINGS))
+    nodes = new_nodes([Broker] * 3, tmp_path, SETTINGS | {"barnabas.cluster.id": "b3RoZXItY2x1c3Rlci1pZA"})
+    start_all(nodes)
+    for node in nodes:
+        stack.callback(node.kill)
+    kept = ["message.timestamp.type=LogAppendTime", "min.insync.replicas=3"]
+    settings = " --config ".join([*kept, "message.timestamp.before.max.ms=1234"])
+    old.tool(f"topics --create --topic orders --config {settings}")
+    with mirror_maker(tmp_path / "mirror", old, nodes[0], len(nodes)):
+        described = nodes[0].tool("topics --describe --topic orders")
+    assert [one for one in [*kept, "ReplicationFactor: 3"] if one not in described] == []
+    assert "before.max.ms" not in described
