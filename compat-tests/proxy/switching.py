@@ -105,12 +105,9 @@ def install_mirror_maker() -> None:
 def mirror_maker(folder: Path, source: Broker, target: Broker, brokers: int = 1) -> Iterator[None]:
     """Enters when the target, which has so many brokers, has the topic `orders`."""
     folder.mkdir()
-    text = examples("Start the mirror", {"old:9092": source.address, "new-1:9092": target.address}, PAGE)[0]
-    if brokers < 3:
-        text += f"replication.factor={brokers}\n"
-    topics = ["checkpoints.topic.", "heartbeats.topic.", "offset-syncs.topic.", "offset.storage.",
-              "status.storage.", "config.storage."]
-    (folder / "mm2.properties").write_text(text + "".join(f"{one}replication.factor=1\n" for one in topics))
+    shown = {"old:9092": source.address, "new-1:9092": target.address,
+             "replication.factor=3": f"replication.factor={min(brokers, 3)}"}
+    (folder / "mm2.properties").write_text("".join(examples("Start the mirror", shown, PAGE)))
     kafka = ROOT / f"build/kafka-{MIRROR_VERSION}"
     words = [*jvm.JAVA, "-Xmx512m", f"-Dlog4j2.configurationFile={kafka}/log4j2.properties", "-cp",
              f"{kafka}/libs/*:{MIRROR_HOME}/*", "org.apache.kafka.connect.mirror.MirrorMaker",
