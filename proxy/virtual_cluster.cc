@@ -116,9 +116,12 @@ std::unique_ptr<compare::Comparison> VirtualCluster::make_comparison() const {
   const auto broker_at = [this](std::string_view address) {
     return brokers_.broker_at(parse_address(address).value_or(Address()));
   };
-  const bool has_tls = security_.clients || settings_.advertised || security_.upstream->make_transport;
   return std::make_unique<compare::Comparison>(
-      compare::ComparisonOptions{settings_.name, settings_.compare_with, broker_at, has_tls},
+      compare::ComparisonOptions{.cluster = settings_.name,
+                                 .servers = settings_.compare_with,
+                                 .broker_at = broker_at,
+                                 .clients_use_tls = security_.clients != nullptr,
+                                 .upstream_uses_tls = security_.upstream->make_transport != nullptr},
       *resources_.clock);
 }
 

@@ -1,13 +1,27 @@
 #include "proxy/compare/comparison.h"
 
+#include <algorithm>
 #include <future>
 #include <utility>
+
+#include "network/http/gate.h"
 
 namespace barnabas::proxy::compare {
 namespace {
 
 // Of requests and responses that wait for the second cluster.
 constexpr std::int64_t kMaxComparedBytes = 128 * 1024 * 1024;
+
+bool may_get_credentials(const ComparisonOptions& options, const client::Address& server) {
+  const bool is_local = server.host == "localhost" ||
+                        (http::is_ip_address(server.host) && http::is_loopback_address(server.host));
+  return !options.clients_use_tls && (!options.upstream_uses_tls || is_local);
+}
+
+bool may_get_credentials(const ComparisonOptions& options) {
+  return std::ranges::all_of(options.servers,
+                             [&](const auto& one) { return may_get_credentials(options, one); });
+}
 
 }  // namespace
 
@@ -17,15 +31,17 @@ Comparison::Comparison(ComparisonOptions options, const Clock& clock)
       threads_({.threads = 1, .name = "compare"}),
       context_(new ShadowContext{.thread = {threads_, threads_.shared_loop(0)},
                                  .servers = options_.servers,
-                                 .withholds_credentials = options_.withholds_credentials,
+                                 .withholds_credentials = !may_get_credentials(options_),
                                  .counters = counters_,
                                  .log = log_,
                                  .budget = std::make_shared<network::MemoryBudget>(kMaxComparedBytes)}),
       nodes_(threads_, threads_.shared_loop(0),
              {.bootstrap_servers = options_.servers,
               .client_id = "barnabas-proxy",
-              .on_nodes_changed = [context = context_](const client::ClusterNodes& nodes) {
-                context->nodes = nodes;
+              .on_nodes_changed = [this](const client::ClusterNodes& nodes) {
+                context_->nodes = nodes;
+                for (const client::Node& node : nodes.nodes)
+                  if (!may_get_credentials(options_, node.address)) context_->withholds_credentials = true;
               }}) {}
 
 Comparison::~Comparison() {

@@ -23,7 +23,8 @@ struct ComparisonOptions {
   std::vector<client::Address> servers;  // bootstrap servers of the second cluster
   // The id of the first cluster's broker at this address; -1 if it is unknown. Any thread.
   std::function<std::int32_t(std::string_view address)> broker_at;
-  bool withholds_credentials = false;  // TLS protects them elsewhere, and the second cluster has none
+  bool clients_use_tls = false;    // the second cluster, which has no TLS, then gets no credentials
+  bool upstream_uses_tls = false;  // it then gets them only on this machine
 };
 
 // Has a thread of its own, so that clients never wait for the second cluster or for the comparison. Any

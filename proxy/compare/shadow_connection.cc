@@ -108,18 +108,10 @@ ShadowConnection::ExchangePtr ShadowConnection::read_request(const CopiedFrame& 
   if (gave_up_ || !request || !header.decode(reader, protocol::request_header_version(*api, version)) ||
       !request->decode(reader))
     return nullptr;
-  if (context_->withholds_credentials && may_have_credentials(api->key, *request)) {
-    if (!std::exchange(context_->has_withheld, true))
-      shadow_logger.warn(
-          "compare_with has no TLS, so it gets no logins or other credentials; give it a listener without a "
-          "login");
-    return nullptr;
-  }
   // The second cluster would tell a client that names the first one to bootstrap again.
   if (api->key == ApiKey::kApiVersions && (*request)["node_id"] && (*request)["node_id"].number() != -1)
     return nullptr;
   if (header.client_id && client_id_.empty()) client_id_ = *header.client_id;
-  authenticated_ = authenticated_ || api->key == ApiKey::kSaslAuthenticate;
   auto exchange = std::make_shared<Exchange>(
       Exchange{.api = *api, .version = version, .correlation_id = header.correlation_id});
   exchange->number = ++context_->last_exchange;
@@ -139,6 +131,15 @@ void ShadowConnection::advance() {
       return;
     }
     unsent_.pop_front();
+    if (context_->withholds_credentials && may_have_credentials(next->api.key, *next->request)) {
+      if (!std::exchange(context_->has_withheld, true))
+        shadow_logger.warn(
+            "compare_with has no TLS, so it gets no logins or other credentials; give it a listener without "
+            "a login");
+      skip(next);
+      continue;
+    }
+    authenticated_ = authenticated_ || next->api.key == ApiKey::kSaslAuthenticate;
     if (context_->identifiers.translate(next->request->root()) && open()) {
       connection_->send(std::make_unique<RepeatedCall>(shared_from_this(), next));
     } else {

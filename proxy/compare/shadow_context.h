@@ -30,7 +30,7 @@ struct CompareCounters {
 struct ShadowContext {
   const client::ThreadContext thread;
   const std::vector<client::Address> servers;
-  const bool withholds_credentials;
+  bool withholds_credentials;  // never becomes false again
   CompareCounters& counters;
   DifferenceLog& log;
   // For copies of requests and responses until they are compared.
