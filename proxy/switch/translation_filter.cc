@@ -141,8 +141,9 @@ class TranslationFilter final : public Filter {
     }
     asked.changes_topics = request.api == ApiKey::kDeleteTopics ||
                            (request.api == ApiKey::kCreateTopics && request["validate_only"].number() == 0);
+    // A member that leaves has a negative epoch, and one that joins has 0.
     asked.is_of_member =
-        request["member_epoch"].number() > 0 || request["generation_id_or_member_epoch"].number() > 0;
+        request["member_epoch"].number() != 0 || request["generation_id_or_member_epoch"].number() > 0;
     translate(request, asked);
     // Not all brokers ask the coordinator before they write, but all refuse a transaction without this id.
     if (asked.has_older_transaction) request["transactional_id"].set_null();
