@@ -8,6 +8,7 @@
 #include "common/strings/text.h"
 #include "proxy/login/properties_file.h"
 #include "proxy/state_file.h"
+#include "proxy/switch/comparison.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -124,6 +125,9 @@ Result<void, std::string> Proxy::start() {
     clusters.push_back(std::move(*cluster));
   }
   for (const ClusterPtr& cluster : clusters) cluster->brokers().restore((*state)[cluster->settings().name]);
+  for (const ClusterPtr& cluster : clusters) share_switches(*cluster);
+  for (const ClusterPtr& cluster : clusters)
+    if (cluster->shared_switch() != nullptr) cluster->shared_switch()->await_first_answers();
   {
     const MutexLock lock(mutex_);
     clusters_ = clusters;
@@ -265,6 +269,7 @@ std::string Proxy::replace(std::size_t index, const ClusterSettings& settings) {
   if (!cluster) return error;
   (*cluster)->brokers().restore(brokers);
   if (before) (*cluster)->filters()->inherit_keys(*clusters()[index]->filters());
+  share_switches(**cluster);
   if (!before) settings_.clusters.emplace_back();
   if (error.empty()) settings_.clusters[index] = settings;
   ClusterPtr retired;  // is not destroyed under the lock
@@ -296,6 +301,7 @@ void Proxy::retire(std::size_t index) {
 }
 
 void Proxy::stop(std::chrono::milliseconds grace) {
+  adoptions_.stop();
   const MutexLock changing(changing_);
   if (std::exchange(stopped_, true)) return;
   const auto deadline = std::chrono::steady_clock::now() + grace;
@@ -341,6 +347,135 @@ void Proxy::save_state() {
     if (const std::string error = write_state(state_file_, current_state()); !error.empty())
       proxy_logger.error("The ports of the brokers will change with the next start: ", error);
   });
+}
+
+// The settings with which the cluster runs, after its switches.
+Result<ClusterSettings, std::string> Proxy::with_switch_state(const ClusterSettings& settings) {
+  SwitchState switch_state;
+  {
+    const MutexLock lock(mutex_);
+    SwitchState& known = switch_states_[settings.name];
+    if (!known.gate) known.gate = std::make_shared<WriteGate>();
+    switch_state = known;
+  }
+  if (settings.targets.empty() && !switch_state.is_lasting()) return settings;
+  if (state_file_.empty()) return unexpected(std::string("targets needs state_file"));
+  if (!settings.compare_with.empty() || settings.newer_requests == NewerRequests::kTransparent)
+    return unexpected(
+        std::string("a cluster that is switched, held or has targets can have neither compare_with nor "
+                    "newer_requests: transparent"));
+  for (const SwitchTarget& one : settings.targets) {
+    if (const auto security = read_upstream_security(leading_to(settings, one)); !security)
+      return unexpected(concat("targets: ", one.name, ": ", security.error()));
+  }
+  const auto target =
+      target_at(settings, switch_state.translation ? switch_state.servers : settings.bootstrap_servers);
+  if (!target)
+    return unexpected(concat(settings.name, " was switched to ", switch_state.servers.front(),
+                             ", which must stay in targets or bootstrap_servers; see ", state_file_));
+  ClusterSettings running = leading_to(settings, *target);
+  running.targets = all_targets(settings);
+  running.switch_state = std::move(switch_state);
+  running.switch_state.servers = target->servers;
+  return running;
+}
+
+// Takes effect only if the state file has it. Returns an error or an empty string.
+std::string Proxy::record_switch_state(const std::string& cluster, const SwitchState& switch_state,
+                                       bool is_held) {
+  const MutexLock saving(saving_);
+  ProxyState state = current_state();
+  SwitchState& written = state.switch_states[cluster] = switch_state;
+  written.gate = std::make_shared<WriteGate>();
+  written.gate->set_closed(is_held);
+  if (std::string error = write_state(state_file_, state); !error.empty()) return error;
+  switch_state.gate->set_closed(is_held);
+  const MutexLock lock(mutex_);
+  switch_states_[cluster] = switch_state;
+  return {};
+}
+
+Result<std::size_t, std::string> Proxy::index_of(const ClusterPtr& cluster) const {
+  const std::vector<ClusterPtr> all = clusters();
+  const auto found = std::ranges::find(all, cluster);
+  if (found == all.end()) return unexpected(std::string("The cluster was reloaded meanwhile; try again."));
+  return static_cast<std::size_t>(found - all.begin());
+}
+
+CutoverCheck Proxy::cutover_check(const VirtualCluster& cluster, const SwitchTarget& target,
+                                  CommitCopy copy) {
+  ClusterSettings running = cluster.settings();
+  running.filters = cluster.filters()->settings();
+  // The threads of the relay must not wait for it, and may stop before it ends.
+  network::IoThreads threads({.threads = 1, .name = "proxy-switch"});
+  std::shared_ptr<Comparison> comparison;
+  {
+    const MutexLock lock(mutex_);
+    comparison = comparisons_.try_emplace(running.name, std::make_shared<Comparison>()).first->second;
+  }
+  return check_cutover(threads, running, target, *comparison, copy);
+}
+
+Result<void, std::string> Proxy::store_hold(const ClusterPtr& cluster, bool on) {
+  const ClusterSettings& running = cluster->settings();
+  const MutexLock changing(changing_);
+  if (const auto index = index_of(cluster); !index) return unexpected(index.error());
+  if (std::string error = record_switch_state(running.name, running.switch_state, on); !error.empty())
+    return unexpected(std::move(error));
+  return {};
+}
+
+Result<void, std::string> Proxy::can_lead_to(const ClusterPtr& cluster, const SwitchTarget& target) {
+  const MutexLock changing(changing_);
+  const auto index = index_of(cluster);
+  if (!index) return unexpected(index.error());
+  const ClusterSettings& declared = settings_.clusters[*index];
+  if (const auto usable = read_security(leading_to(declared, target), clock_, threads_); !usable)
+    return unexpected(usable.error());
+  if (std::string error = try_open(declared); !error.empty()) return unexpected(std::move(error));
+  return {};
+}
+
+void Proxy::share_switches(VirtualCluster& cluster) {
+  cluster.share_switches([this, name = cluster.settings().name](const SwitchRecord& record) {
+    adoptions_.run([this, name, record] {
+      if (const auto done = adopt_switch(name, record, true); !done)
+        proxy_logger.error(name, ": ", done.error());
+      save_state();
+    });
+  });
+}
+
+Result<Proxy::ClusterPtr, std::string> Proxy::adopt_switch(const std::string& name, const SwitchRecord& next,
+                                                           bool is_recorded) {
+  const MutexLock changing(changing_);
+  const auto found = std::ranges::find(settings_.clusters, name, &ClusterSettings::name);
+  if (stopped_ || found == settings_.clusters.end())
+    return unexpected(std::string("The cluster is stopped."));
+  const auto index = static_cast<std::size_t>(found - settings_.clusters.begin());
+  const ClusterSettings declared = *found;
+  const ClusterPtr cluster = clusters()[index];
+  const SwitchState& before = cluster->settings().switch_state;
+  if (before.generation() >= next.generation()) return cluster;
+  const auto target = target_at(declared, next.servers);
+  if (!target || !before.gate)
+    return unexpected(concat("The setting targets lacks ", next.servers.front(), "."));
+  const SwitchState after{std::make_shared<WriteGate>(), next.translation, target->servers};
+  after.gate->pauses_reads = next.pauses_reads;
+  after.gate->set_closed(next.is_held);
+  if (std::string error = record_switch_state(name, after, next.is_held); !error.empty() && !is_recorded)
+    return unexpected(std::move(error));
+  {
+    const MutexLock lock(mutex_);
+    switch_states_[name] = after;
+    comparisons_.erase(name);
+  }
+  before.gate->seal();
+  cluster->stop(std::chrono::milliseconds(0));
+  if (const std::string error = replace(index, declared); !error.empty())
+    return unexpected(concat("The switch is recorded, but needs a restart of the proxy: ", error));
+  proxy_logger.info("Switched ", name, " to ", target->name);
+  return clusters()[index];
 }
 
 }  // namespace barnabas::proxy

@@ -10,6 +10,7 @@
 
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "common/resources/work_queue.h"
 #include "common/result.h"
 #include "network/io_threads.h"
 #include "network/listener.h"
@@ -38,8 +39,8 @@ class Proxy {
   ~Proxy();  // stop() without grace
   Proxy(const Proxy&) = delete;
 
-  // Returns when clients can connect. Does not wait for the upstreams. The error is a sentence for the
-  // operator.
+  // Returns when clients can connect. Waits only for clusters with targets, and briefly. The error is a
+  // sentence for the operator.
   Result<void, std::string> start();
   // The reasons why start() would fail, except for ports that are in use. Accepts no client.
   std::vector<std::string> check();
@@ -51,14 +52,17 @@ class Proxy {
   // Lets outstanding requests finish for up to `grace`.
   void stop(std::chrono::milliseconds grace);
 
-  // These three block, and need a cluster whose switch state has a gate. Holds and switches must not overlap.
-  // Waits up to 2 s for the writes in flight.
-  Result<void, std::string> hold_writes(const ClusterPtr& cluster, bool on);
+  // These block, and need a cluster whose switch state has a gate; switch/switching.h uses them.
+  // Closes or opens the gate, if the state file can be written.
+  Result<void, std::string> store_hold(const ClusterPtr& cluster, bool on);
   CutoverCheck cutover_check(const VirtualCluster& cluster, const SwitchTarget& target,
                              CommitCopy copy = CommitCopy::kNever);
-  // Replaces the cluster. A forced switch holds the writes itself, and leaves them held if it fails.
-  Result<CutoverCheck, std::string> switch_cluster(const ClusterPtr& cluster, const SwitchTarget& target,
-                                                   bool is_forced);
+  // Whether the cluster could be replaced by one that leads to the target.
+  Result<void, std::string> can_lead_to(const ClusterPtr& cluster, const SwitchTarget& target);
+  // Replaces the cluster, unless it has come that far. A switch that no cluster has recorded needs the state
+  // file.
+  Result<ClusterPtr, std::string> adopt_switch(const std::string& name, const SwitchRecord& next,
+                                               bool is_recorded);
 
   // In the order of the settings. A cluster that is being replaced is stopped, and keeps its place.
   std::vector<std::shared_ptr<VirtualCluster>> clusters() const;
@@ -80,6 +84,7 @@ class Proxy {
   Result<ClusterSettings, std::string> with_switch_state(const ClusterSettings& settings);
   std::string record_switch_state(const std::string& cluster, const SwitchState& switch_state, bool is_held)
       REQUIRES(changing_);
+  void share_switches(VirtualCluster& cluster);
   Result<std::size_t, std::string> index_of(const ClusterPtr& cluster) const REQUIRES(changing_);
   Result<BrokersByCluster, std::string> load_state() REQUIRES(changing_);
   ProxyState current_state() const;
@@ -105,6 +110,7 @@ class Proxy {
   std::atomic<bool> saves_ = false;        // a save is queued
   std::atomic<bool> keeps_state_ = false;  // false until the old state is restored
   bool stopped_ GUARDED_BY(changing_) = false;
+  WorkQueue adoptions_{work::kProxySwitch};
 };
 
 }  // namespace barnabas::proxy

@@ -92,6 +92,42 @@ bool reaches_disk(const std::filesystem::path& path) {
 
 }  // namespace
 
+std::optional<SwitchRecord> parse_switch_record(std::string_view text) {
+  const auto parsed = json::parse(text, {.what = "It", .refuses_duplicates = false});
+  if (!parsed) return std::nullopt;
+  try {
+    const auto state = parse_switch_state(*parsed);
+    if (!state) return std::nullopt;
+    SwitchRecord record{.log = parsed->at("log").get<std::string>(),
+                        .revision = parsed->at("revision").get<std::int64_t>(),
+                        .is_here = parsed->at("here").get<bool>(),
+                        .is_held = state->gate->is_closed(),
+                        .pauses_reads = parsed->at("paused").get<bool>(),
+                        .is_sealed = parsed->at("sealed").get<bool>(),
+                        .translation = state->translation,
+                        .servers = state->servers};
+    for (const Json& server : parsed->at("family")) record.family.push_back(address_in(server));
+    if (record.revision < 1 || record.revision == INT64_MAX) return std::nullopt;
+    return record;
+  } catch (const Json::exception&) {
+    return std::nullopt;
+  }
+}
+
+std::string print_switch_record(const SwitchRecord& record) {
+  Json value = print_switch_state({std::make_shared<WriteGate>(), record.translation, record.servers});
+  value["log"] = record.log;
+  value["revision"] = record.revision;
+  value["here"] = record.is_here;
+  value["held"] = record.is_held;
+  value["paused"] = record.pauses_reads;
+  value["sealed"] = record.is_sealed;
+  value["family"] = Json::array();
+  for (const Address& server : record.family)
+    value["family"].push_back({{"host", server.host}, {"port", server.port}});
+  return json::print(value);
+}
+
 Result<ProxyState, std::string> read_state(const std::string& path) {
   if (!path_exists(path)) return ProxyState();
   const auto text = read_file_bytes(path, FileKind::kRegular, kMaxStateBytes);

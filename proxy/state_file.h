@@ -7,7 +7,7 @@
 
 #include "common/result.h"
 #include "proxy/broker_directory.h"
-#include "proxy/switch/switch_state.h"
+#include "proxy/switch/switch_record.h"
 
 namespace barnabas::proxy {
 
@@ -23,5 +23,9 @@ struct ProxyState {
 Result<ProxyState, std::string> read_state(const std::string& path);
 // Replaces the file as a whole, and waits for the disk. Returns an error or an empty string. Blocks.
 std::string write_state(const std::string& path, const ProxyState& state);
+
+// The values of the switch topic extend the entries of `switches`. Nullopt for any other text.
+std::optional<SwitchRecord> parse_switch_record(std::string_view text);
+std::string print_switch_record(const SwitchRecord& record);
 
 }  // namespace barnabas::proxy

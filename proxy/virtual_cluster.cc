@@ -191,6 +191,16 @@ std::string VirtualCluster::open_broker(std::uint16_t port) {
   return {};
 }
 
+void VirtualCluster::share_switches(SharedSwitch::Learned learned) {
+  if (settings_.targets.size() > 1) {  // one is the origin
+    const std::string key = settings_.name + " " + filters()->settings().prefix;
+    shared_switch_ = std::make_unique<SharedSwitch>(settings_, key, *resources_.threads, std::move(learned));
+  } else if (const auto& gate = settings_.switch_state.gate) {
+    gate->lease_until(WriteGate::Time::max());
+    if (!gate->is_closed()) gate->pauses_reads = false;
+  }
+}
+
 void VirtualCluster::start() {
   filters()->try_keys();
   follow_brokers();
@@ -223,6 +233,7 @@ void VirtualCluster::drain() {
     const MutexLock lock(mutex_);
     stopped_ = true;
   }
+  if (shared_switch_) shared_switch_->stop();
   if (upstream_) upstream_->stop();
   if (share_) share_->drain();
   for (network::Listener* listener : listeners()) listener->drain();

@@ -19,6 +19,7 @@
 #include "proxy/relay/relayed_connection.h"
 #include "proxy/settings.h"
 #include "proxy/sni/port_share.h"
+#include "proxy/switch/shared_switch.h"
 #include "proxy/upstreams.h"
 
 namespace barnabas::proxy {
@@ -36,6 +37,11 @@ class VirtualCluster {
   ~VirtualCluster();  // stop()
   VirtualCluster(const VirtualCluster&) = delete;
 
+  // Follows the switch records from now on, if the cluster has targets. Call it before other threads know the
+  // cluster.
+  void share_switches(SharedSwitch::Learned learned);
+  // Null without targets.
+  SharedSwitch* shared_switch() const { return shared_switch_.get(); }
   // Accepts clients, and follows the brokers of the upstream from now on.
   void start();
   // Accepts no new connections; closes idle ones at once, and others when their requests are answered.
@@ -105,6 +111,7 @@ class VirtualCluster {
   std::unique_ptr<Door> bootstrap_;
   std::unique_ptr<PortShare> share_;           // instead of all listeners
   std::unique_ptr<client::Cluster> upstream_;  // constant after start()
+  std::unique_ptr<SharedSwitch> shared_switch_;
   mutable Mutex mutex_;
   std::vector<std::unique_ptr<Door>> doors_ GUARDED_BY(mutex_);  // of the brokers
   bool started_ GUARDED_BY(mutex_) = false;

@@ -61,7 +61,7 @@ void write_cluster(MetricsWriter& writer, const VirtualCluster& cluster) {
   }
   if (const SwitchState& switch_state = cluster.settings().switch_state; switch_state.gate) {
     writer.gauge("barnabas_proxy_holds_writes", "1 while new writes must wait.", labels,
-                 switch_state.gate->is_closed() ? 1 : 0);
+                 switch_state.gate->is_closed() || !switch_state.gate->has_lease() ? 1 : 0);
     counter("barnabas_proxy_switches_total", "Switches to another cluster.", switch_state.generation());
   }
   writer.gauge("barnabas_proxy_brokers", "Known brokers.", labels,

@@ -9,6 +9,7 @@
 #include "common/strings/text.h"
 #include "proxy/http/own_routes.h"
 #include "proxy/http/routes.h"
+#include "proxy/switch/switching.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -45,8 +46,14 @@ json::Value cutover_check_json(const CutoverCheck& cutover_check) {
 http::Response serve_hold(Proxy& proxy, const Proxy::ClusterPtr& cluster, const http::RequestPtr& request) {
   const auto on = http::parse_flag(request->query_value("on").value_or(""));
   if (!on) return http::error_response(400, "on is neither true nor false");
-  if (const auto done = proxy.hold_writes(cluster, *on); !done)
-    return http::error_response(409, done.error());
+  constexpr int kMaxCommitSeconds = 50;  // the server gives up on an answer after 60
+  const int seconds = parse_number<int>(request->query_value("commit_seconds").value_or("0")).value_or(-1);
+  if (seconds < 0 || seconds > (*on ? kMaxCommitSeconds : 0))
+    return http::error_response(
+        400, concat("commit_seconds needs on=true and a number from 0 to ", kMaxCommitSeconds));
+  const auto done =
+      *on ? hold_writes(proxy, cluster, std::chrono::seconds(seconds)) : release_writes(proxy, cluster);
+  if (!done) return http::error_response(409, done.error());
   audit_change(*cluster, *request);
   return {.status = 200, .body = json::print(switch_state_json(*cluster))};
 }
@@ -54,6 +61,8 @@ http::Response serve_hold(Proxy& proxy, const Proxy::ClusterPtr& cluster, const 
 http::Response serve_switch(Proxy& proxy, const Proxy::ClusterPtr& cluster, const http::RequestPtr& request) {
   const auto force = http::parse_flag(request->query_value("force").value_or("false"));
   if (!force) return http::error_response(400, "force is neither true nor false");
+  const auto shared = http::parse_flag(request->query_value("shared").value_or("false"));
+  if (!shared) return http::error_response(400, "shared is neither true nor false");
   const ClusterSettings& running = cluster->settings();
   const auto target =
       std::ranges::find(running.targets, request->query_value("to").value_or(""), &SwitchTarget::name);
@@ -64,7 +73,7 @@ http::Response serve_switch(Proxy& proxy, const Proxy::ClusterPtr& cluster, cons
     if (is_current) return http::error_response(409, "The cluster leads to this target already");
     return {.status = 200, .body = json::print(cutover_check_json(proxy.cutover_check(*cluster, *target)))};
   }
-  const auto done = is_current ? CutoverCheck() : proxy.switch_cluster(cluster, *target, *force);
+  const auto done = is_current ? CutoverCheck() : switch_cluster(proxy, cluster, *target, {*force, *shared});
   if (!done) return http::error_response(409, done.error());
   const auto switched = find_cluster(proxy, request);
   VirtualCluster& latest = switched ? *switched : *cluster;
@@ -113,6 +122,9 @@ json::Value switch_state_json(const VirtualCluster& cluster) {
   if (!switch_state.gate) return nullptr;
   const std::string_view closed = switch_state.gate->is_held() ? "held" : "draining";
   json::Value body{{"writes", switch_state.gate->is_closed() ? closed : "open"},
+                   {"reads", switch_state.gate->pauses_reads ? "paused" : "open"},
+                   {"lease", switch_state.gate->has_lease()},
+                   {"problem", cluster.shared_switch() != nullptr ? cluster.shared_switch()->problem() : ""},
                    {"switches", switch_state.generation()},
                    {"translation", switch_state.translation ? digest_of(*switch_state.translation) : ""}};
   for (const SwitchTarget& target : running.targets) {
@@ -128,7 +140,10 @@ void add_switch_routes(http::Router& router, Proxy& proxy) {
   add_own(router, OwnRow("PUT", "/barnabas/v1/proxy/hold", "setProxyHold",
                          "Holds or releases the writes to a cluster that has targets.",
                          queued(changes, proxy, serve_hold),
-                         {kClusterQuery, {"on", "boolean", "Whether writes wait.", true}}));
+                         {kClusterQuery,
+                          {"on", "boolean", "Whether writes wait.", true},
+                          {"commit_seconds", "integer",
+                           "Pauses consumers, and first gives running groups this time to commit."}}));
   add_own(router, OwnRow("GET", "/barnabas/v1/proxy/switch", "checkProxySwitch",
                          "Compares a cluster with a target, and lists the obstacles to a switch.",
                          queued(checks, proxy, serve_switch), {kClusterQuery, {"to", "string", kTo, true}}));
@@ -137,7 +152,8 @@ void add_switch_routes(http::Router& router, Proxy& proxy) {
                          queued(changes, proxy, serve_switch),
                          {kClusterQuery,
                           {"to", "string", kTo, true},
-                          {"force", "boolean", "Switches despite obstacles, which may lose records."}}));
+                          {"force", "boolean", "Switches despite obstacles, which may lose records."},
+                          {"shared", "boolean", "Refuses a switch that other instances cannot learn."}}));
 }
 
 }  // namespace barnabas::proxy

@@ -1,137 +1,181 @@
-// The part of Proxy that holds writes and switches a cluster.
-#include <algorithm>
+#include "proxy/switch/switching.h"
+
 #include <thread>
 #include <utility>
 
 #include "common/logging.h"
 #include "common/strings/text.h"
-#include "proxy/proxy.h"
-#include "proxy/switch/comparison.h"
+#include "proxy/switch/running_groups.h"
 
 namespace barnabas::proxy {
 namespace {
 
 const Logger switching_logger("proxy.Switch");
+// The clocks of two instances may differ in speed.
+constexpr auto kEndOfLeases = WriteGate::kLease + std::chrono::milliseconds(50);
 
-}  // namespace
-
-// The settings with which the cluster runs, after its switches.
-Result<ClusterSettings, std::string> Proxy::with_switch_state(const ClusterSettings& settings) {
-  SwitchState switch_state;
-  {
-    const MutexLock lock(mutex_);
-    SwitchState& known = switch_states_[settings.name];
-    if (!known.gate) known.gate = std::make_shared<WriteGate>();
-    switch_state = known;
-  }
-  if (settings.targets.empty() && !switch_state.is_lasting()) return settings;
-  if (state_file_.empty()) return unexpected(std::string("targets needs state_file"));
-  if (!settings.compare_with.empty() || settings.newer_requests == NewerRequests::kTransparent)
-    return unexpected(
-        std::string("a cluster that is switched, held or has targets can have neither compare_with nor "
-                    "newer_requests: transparent"));
-  for (const SwitchTarget& one : settings.targets) {
-    if (const auto security = read_upstream_security(leading_to(settings, one)); !security)
-      return unexpected(concat("targets: ", one.name, ": ", security.error()));
-  }
-  const auto target =
-      target_at(settings, switch_state.translation ? switch_state.servers : settings.bootstrap_servers);
-  if (!target)
-    return unexpected(concat(settings.name, " was switched to ", switch_state.servers.front(),
-                             ", which must stay in targets or bootstrap_servers; see ", state_file_));
-  ClusterSettings running = leading_to(settings, *target);
-  running.targets = all_targets(settings);
-  running.switch_state = std::move(switch_state);
-  running.switch_state.servers = target->servers;
-  return running;
+std::string not_recorded(std::string_view what, const client::Error& error) {
+  return concat("Cannot record ", what, " in ", kSwitchTopic, ": ", error, ".");
 }
 
-// Takes effect only if the state file has it. Returns an error or an empty string.
-std::string Proxy::record_switch_state(const std::string& cluster, const SwitchState& switch_state,
-                                       bool is_held) {
-  const MutexLock saving(saving_);
-  ProxyState state = current_state();
-  SwitchState& written = state.switch_states[cluster] = switch_state;
-  written.gate = std::make_shared<WriteGate>();
-  written.gate->set_closed(is_held);
-  if (std::string error = write_state(state_file_, state); !error.empty()) return error;
-  switch_state.gate->set_closed(is_held);
-  const MutexLock lock(mutex_);
-  switch_states_[cluster] = switch_state;
+bool is_overtaken(const client::Error& error) {
+  return error.code == protocol::ErrorCode::kInvalidUpdateVersion ||
+         error.kind == client::Error::Kind::kStopped;
+}
+
+std::string first_obstacle(const CutoverCheck& found) {
+  return concat(
+      found.obstacles.front(),
+      found.obstacle_count == 1 ? "" : concat(" This is the first of ", found.obstacle_count, " obstacles."));
+}
+
+Result<MemberCounts, std::string> groups_behind(const VirtualCluster& cluster) {
+  ClusterSettings running = cluster.settings();
+  running.filters = cluster.filters()->settings();
+  return running_groups(running);
+}
+
+// No request makes every client commit, and Kafka Streams must write before it can.
+Result<void, std::string> let_groups_commit(const VirtualCluster& cluster, std::chrono::seconds time) {
+  const auto groups = groups_behind(cluster);
+  if (!groups) return unexpected(concat("Cannot read the groups: ", groups.error(), "."));
+  if (SharedSwitch* const shared = cluster.shared_switch()) {
+    if (const auto done = shared->pause_reads(); !done && !SharedSwitch::is_denial(done.error()))
+      return unexpected(not_recorded("the pause", done.error()));
+  }
+  WriteGate& gate = *cluster.settings().switch_state.gate;
+  gate.pauses_reads = true;
+  const auto end = std::chrono::steady_clock::now() + time;
+  while (!groups->empty() && !cluster.is_stopped() && std::chrono::steady_clock::now() < end) {
+    if (!gate.pauses_reads) return unexpected(std::string("Another instance has ended the pause."));
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  }
   return {};
 }
 
-Result<std::size_t, std::string> Proxy::index_of(const ClusterPtr& cluster) const {
-  const std::vector<ClusterPtr> all = clusters();
-  const auto found = std::ranges::find(all, cluster);
-  if (found == all.end()) return unexpected(std::string("The cluster was reloaded meanwhile; try again."));
-  return static_cast<std::size_t>(found - all.begin());
-}
+// The part of a switch in which no instance has a lease. If it fails, the hold stays.
+class SealedSwitch {
+ public:
+  SealedSwitch(Proxy& proxy, Proxy::ClusterPtr cluster, const SwitchTarget& target, SwitchOptions options)
+      : proxy_(proxy), cluster_(std::move(cluster)), target_(target), options_(options) {}
 
-Result<void, std::string> Proxy::hold_writes(const ClusterPtr& cluster, bool on) {
-  const ClusterSettings& running = cluster->settings();
-  {
-    const MutexLock changing(changing_);
-    if (const auto index = index_of(cluster); !index) return unexpected(index.error());
-    if (std::string error = record_switch_state(running.name, running.switch_state, on); !error.empty())
-      return unexpected(std::move(error));
+  Result<Proxy::ClusterPtr, std::string> run(CutoverCheck& found) {
+    if (const auto ready = shared_.prepare(target_); !ready && !goes_on(ready.error(), true))
+      return unexpected(not_recorded("the switch to the target", ready.error()));
+    const auto sealed = shared_.seal();
+    if (!sealed && !goes_on(sealed.error(), false))
+      return unexpected(not_recorded("the switch", sealed.error()));
+    if (sealed) revision_ = *sealed;
+    gate_.seal();
+    if (sealed) std::this_thread::sleep_for(kEndOfLeases);
+    auto switched = decide(found);
+    gate_.unseal();
+    if (!switched && sealed) (void)shared_.unseal(revision_);  // a release ends the seal, too
+    if (!warning_.empty()) found.warnings.push_back(warning_);
+    return switched;
   }
-  switching_logger.info(on ? "Holding" : "Releasing", " the writes to ", running.name);
-  for (int turn = 0; on && turn < 200 && !running.switch_state.gate->is_held(); ++turn)
+
+ private:
+  bool goes_on(const client::Error& error, bool is_of_target) {
+    if (is_overtaken(error)) return false;
+    if (!SharedSwitch::is_denial(error) && !options_.is_forced) return false;
+    if (!SharedSwitch::is_denial(error) && !is_of_target) return true;
+    warning_ = concat(not_recorded("the switch", error), " Other instances need a copy of the state file.");
+    return !options_.must_be_shared;
+  }
+
+  Result<Proxy::ClusterPtr, std::string> decide(CutoverCheck& found) {
+    found = proxy_.cutover_check(*cluster_, target_,
+                                 options_.is_forced ? CommitCopy::kAlways : CommitCopy::kWithoutObstacles);
+    if (found.obstacle_count > 0 && !options_.is_forced) return unexpected(first_obstacle(found));
+    if (const auto usable = proxy_.can_lead_to(cluster_, target_); !usable) return unexpected(usable.error());
+    const SwitchRecord next{.is_held = true,
+                            .pauses_reads = gate_.pauses_reads,
+                            .translation = std::make_shared<Translation>(found.translation),
+                            .servers = target_.servers};
+    const std::string& name = cluster_->settings().name;
+    if (revision_ > 0) {
+      const auto left = shared_.leave(revision_, next);
+      if (left) return proxy_.adopt_switch(name, next, true);
+      if (!options_.is_forced || is_overtaken(left.error()))
+        return unexpected(not_recorded("the switch", left.error()));
+    }
+    const auto forced = shared_.force(target_, next);
+    if (!forced && !goes_on(forced.error(), true))
+      return unexpected(not_recorded("the switch", forced.error()));
+    if (forced) std::this_thread::sleep_for(kEndOfLeases);
+    return proxy_.adopt_switch(name, next, forced.has_value());
+  }
+
+  Proxy& proxy_;
+  const Proxy::ClusterPtr cluster_;
+  const SwitchTarget& target_;
+  const SwitchOptions options_;
+  SharedSwitch& shared_ = *cluster_->shared_switch();
+  WriteGate& gate_ = *cluster_->settings().switch_state.gate;
+  std::int64_t revision_ = 0;  // of the seal; 0: the upstream has none
+  std::string warning_;
+};
+
+}  // namespace
+
+Result<void, std::string> hold_writes(Proxy& proxy, const Proxy::ClusterPtr& cluster,
+                                      std::chrono::seconds commit_time) {
+  const WriteGate& gate = *cluster->settings().switch_state.gate;
+  if (commit_time.count() > 0 && !(gate.pauses_reads && gate.is_closed()))
+    if (auto done = let_groups_commit(*cluster, commit_time); !done) return done;
+  if (auto stored = proxy.store_hold(cluster, true); !stored) return stored;
+  switching_logger.info("Holding the writes to ", cluster->settings().name);
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(2);
+  if (SharedSwitch* const shared = cluster->shared_switch()) {
+    if (const auto done = shared->hold(); !done)
+      switching_logger.warn(not_recorded("the hold", done.error()));
+  }
+  while (!gate.is_held() && std::chrono::steady_clock::now() < end)
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   return {};
 }
 
-CutoverCheck Proxy::cutover_check(const VirtualCluster& cluster, const SwitchTarget& target,
-                                  CommitCopy copy) {
-  ClusterSettings running = cluster.settings();
-  running.filters = cluster.filters()->settings();
-  // The threads of the relay must not wait for it, and may stop before it ends.
-  network::IoThreads threads({.threads = 1, .name = "proxy-switch"});
-  std::shared_ptr<Comparison> comparison;
-  {
-    const MutexLock lock(mutex_);
-    comparison = comparisons_.try_emplace(running.name, std::make_shared<Comparison>()).first->second;
+Result<void, std::string> release_writes(Proxy& proxy, const Proxy::ClusterPtr& cluster) {
+  if (SharedSwitch* const shared = cluster->shared_switch()) {
+    if (const auto done = shared->release(); !done)
+      return unexpected(not_recorded("the release", done.error()));
   }
-  return check_cutover(threads, running, target, *comparison, copy);
+  switching_logger.info("Releasing the writes to ", cluster->settings().name);
+  cluster->settings().switch_state.gate->pauses_reads = false;
+  return proxy.store_hold(cluster, false);
 }
 
-Result<CutoverCheck, std::string> Proxy::switch_cluster(const ClusterPtr& cluster, const SwitchTarget& target,
-                                                        bool is_forced) {
-  const ClusterSettings& running = cluster->settings();
-  if (running.switch_state.generation() == Translation::kMaxGenerations)
+Result<CutoverCheck, std::string> switch_cluster(Proxy& proxy, const Proxy::ClusterPtr& cluster,
+                                                 const SwitchTarget& target, SwitchOptions options) {
+  const SwitchState& before = cluster->settings().switch_state;
+  if (before.generation() == Translation::kMaxGenerations)
     return unexpected(concat("A cluster can be switched ", Translation::kMaxGenerations, " times."));
-  const bool was_held = running.switch_state.gate->is_closed();
-  if (!was_held && !is_forced) return unexpected(std::string("Writes are not held."));
-  if (const auto held = hold_writes(cluster, true); !held) return unexpected(held.error());
-  CutoverCheck found =
-      cutover_check(*cluster, target, is_forced ? CommitCopy::kAlways : CommitCopy::kWithoutObstacles);
-  if (found.obstacle_count > 0 && !is_forced)
-    return unexpected(concat(found.obstacles.front(),
-                             found.obstacle_count == 1
-                                 ? ""
-                                 : concat(" This is the first of ", found.obstacle_count, " obstacles.")));
-
-  const MutexLock changing(changing_);
-  const auto index = index_of(cluster);
-  if (!index) return unexpected(index.error());
-  const ClusterSettings declared = settings_.clusters[*index];
-  if (const auto usable = read_security(leading_to(declared, target), clock_, threads_); !usable)
-    return unexpected(usable.error());
-  if (std::string error = try_open(declared); !error.empty()) return unexpected(std::move(error));
-  const SwitchState switch_state{std::make_shared<WriteGate>(),
-                                 std::make_shared<Translation>(found.translation), target.servers};
-  if (std::string error = record_switch_state(running.name, switch_state, was_held); !error.empty())
-    return unexpected(std::move(error));
-  cluster->stop(std::chrono::milliseconds(0));
-  if (const std::string error = replace(*index, declared); !error.empty())
-    return unexpected(concat("The switch is recorded, but needs a restart of the proxy: ", error));
-  switching_logger.info("Switched ", running.name, " to ", target.name);
+  const bool was_held = before.gate->is_closed();
+  if (!was_held && !options.is_forced) return unexpected(std::string("Writes are not held."));
+  if (const auto held = hold_writes(proxy, cluster); !held) return unexpected(held.error());
+  CutoverCheck found;
+  MemberCounts members;
+  if (!options.is_forced) {
+    // A seal would stop the transactions that must finish.
+    found = proxy.cutover_check(*cluster, target);
+    if (found.obstacle_count > 0) return unexpected(first_obstacle(found));
+    auto groups = before.gate->pauses_reads ? groups_behind(*cluster) : MemberCounts();
+    if (!groups) return unexpected(concat("Cannot read the groups: ", groups.error(), "."));
+    members = std::move(*groups);
+  }
+  const auto switched = SealedSwitch(proxy, cluster, target, options).run(found);
+  if (!switched) return unexpected(switched.error());
+  if (SharedSwitch* const shared = (*switched)->shared_switch()) shared->await_first_answers();
+  for (const auto& [group, count] : await_members((*switched)->settings(), std::move(members)))
+    found.warn(concat("Not all ", count, " members of group ", group,
+                      " have joined in the target. They may repeat records."));
+  if (const auto released = was_held ? Result<void, std::string>() : release_writes(proxy, *switched);
+      !released)
+    found.warnings.push_back(concat("Writes are still held. ", released.error()));
   for (const std::string& obstacle : found.obstacles)
     switching_logger.warn("The switch was forced: ", obstacle);
   for (const std::string& warning : found.warnings) switching_logger.warn(warning);
-  const MutexLock lock(mutex_);
-  comparisons_.erase(running.name);
   return found;
 }
 

@@ -2,16 +2,23 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <memory>
 
+#include "common/mutex.h"
+#include "common/uuid.h"
+
 namespace barnabas::proxy {
 
-// Any thread. A reload keeps the gate. After a switch it stays closed for connections that are left over.
+// Any thread. A reload keeps the gate. After a switch it stays sealed for connections that are left over.
 class WriteGate : public std::enable_shared_from_this<WriteGate> {
  public:
   // A write is in flight while a copy of its ticket exists.
   using Ticket = std::shared_ptr<void>;
+  using Time = std::chrono::steady_clock::time_point;
+  // Instances rely on each other's value, so no version may raise it.
+  static constexpr std::chrono::milliseconds kLease{2000};
 
   // Null while the gate is closed.
   Ticket enter() {
@@ -29,7 +36,34 @@ class WriteGate : public std::enable_shared_from_this<WriteGate> {
   bool is_closed() const { return is_closed_; }
   bool is_held() const { return is_closed_ && in_flight_ == 0; }
 
+  // Without a lease, another cluster may be the upstream by now. At first it has no end.
+  bool has_lease() const { return seals_ == 0 && std::chrono::steady_clock::now() < lease_end_.load(); }
+  void lease_until(Time end) { lease_end_ = end; }
+  void need_lease() {
+    if (lease_end_.load() == Time::max()) lease_end_ = Time();
+  }
+  // No lease counts until each seal is removed.
+  void seal() { ++seals_; }
+  void unseal() { --seals_; }
+
+  void set_switch_topic(const Uuid& id) {
+    const ExclusiveLock lock(mutex_);
+    switch_topic_ = id;
+  }
+  bool is_switch_topic(const Uuid& id) const {
+    if (id.is_zero()) return false;
+    const SharedLock lock(mutex_);
+    return id == switch_topic_;
+  }
+
+  std::atomic<bool> pauses_reads = false;  // consumers get no records
+  std::atomic<bool> sees_logins = false;   // of clients at the brokers
+
  private:
+  mutable SharedMutex mutex_;
+  Uuid switch_topic_ GUARDED_BY(mutex_);
+  std::atomic<Time> lease_end_ = Time::max();
+  std::atomic<int> seals_ = 0;
   std::atomic<bool> is_closed_ = false;
   std::atomic<std::int64_t> in_flight_ = 0;
 };

@@ -2,6 +2,7 @@
 
 #include "common/strings/text.h"
 #include "proxy/settings_file.h"
+#include "proxy/state_file.h"
 #include "proxy/switch/write_gate.h"
 
 namespace barnabas::proxy {
@@ -15,6 +16,52 @@ TEST(SwitchGate, IsHeldWhenTheLastTicketIsGone) {
   EXPECT_FALSE(gate->is_held());
   ticket.reset();
   EXPECT_TRUE(gate->is_held());
+}
+
+TEST(SwitchGate, ALeaseEndsAndDoesNotCountUnderASeal) {
+  WriteGate gate;
+  EXPECT_TRUE(gate.has_lease());
+  gate.need_lease();
+  EXPECT_FALSE(gate.has_lease());
+  gate.lease_until(std::chrono::steady_clock::now() + std::chrono::hours(1));
+  gate.need_lease();  // as after a reload
+  gate.seal();
+  EXPECT_FALSE(gate.has_lease());
+  gate.unseal();
+  EXPECT_TRUE(gate.has_lease());
+  gate.lease_until(std::chrono::steady_clock::now());
+  EXPECT_FALSE(gate.has_lease());
+}
+
+TEST(SwitchRecords, TheFirstChangeWinsAndCopiesDoNotCount) {
+  const SwitchRecord hold{"a", 1}, release{"a", 2}, rival{"a", 2};
+  EXPECT_TRUE(hold.replaces(std::nullopt, "a"));
+  EXPECT_TRUE(release.replaces(hold, "a"));
+  EXPECT_FALSE(rival.replaces(release, "a"));
+  EXPECT_FALSE(hold.replaces(std::nullopt, "b"));
+}
+
+TEST(SwitchRecords, AreJudgedByGenerationAndFamily) {
+  using enum RecordStanding;
+  const auto first = std::make_shared<Translation>(), second = std::make_shared<Translation>(Translation{2});
+  const SwitchRecord in_target{.translation = first, .family = {{"old", 1}, {"new", 1}}};
+  EXPECT_EQ(standing_of(in_target, {{}, {}, {{"old", 1}}}, false), kAhead);
+  EXPECT_EQ(standing_of(in_target, {{}, {}, {{"other", 1}}}, false), kForeign);
+  EXPECT_EQ(standing_of(in_target, {{}, first, {{"new", 1}}}, true), kAgrees);
+  EXPECT_EQ(standing_of(in_target, {{}, first, {{"old", 1}}}, false), kContradicts);
+  EXPECT_EQ(standing_of(in_target, {{}, second, {{"old", 1}}}, false), kBehind);
+}
+
+TEST(SwitchRecords, KeepTheirFormat) {
+  const auto stored = parse_switch_record(R"({"log":"a b","revision":7,"here":false,"held":true,"paused":true,
+      "sealed":true,"generation":3,"topics":[],"servers":[{"host":"n","port":1}],
+      "family":[{"host":"o","port":2}]})");
+  const SwitchRecord again = parse_switch_record(print_switch_record(stored.value())).value();
+  EXPECT_EQ(concat(again.log, " ", again.revision, " ", again.generation(), " ", again.servers.at(0), " ",
+                   again.family.at(0)),
+            "a b 7 3 n:1 o:2");
+  EXPECT_TRUE(!again.is_here && again.is_held && again.pauses_reads && again.is_sealed);
+  for (const char* text : {"", "7", "{}"}) EXPECT_FALSE(parse_switch_record(text));
 }
 
 TEST(SwitchTargets, HaveServersAndFiles) {
