@@ -12,6 +12,7 @@
 #include "proxy/encryption/key_ring.h"
 #include "proxy/filters/filters.h"
 #include "proxy/frame_layout.h"
+#include "proxy/switch/gate_filter.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -92,6 +93,7 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
   if (guards_fetches || switch_state_.translation)
     filters_.push_back(make_fetch_size_filter(encrypts || switch_state_.translation));
   if (settings_.audit == AuditLevel::kAll) filters_.push_back(make_change_filter(settings_.access, *topics_));
+  if (switch_state_.gate) filters_.push_back(make_gate_filter(*switch_state_.gate, *topics_));
   if (settings_.has_tenants()) filters_.push_back(make_prefix_filter(*topics_));
   if (switch_state_.translation)
     filters_.push_back(make_translation_filter(*switch_state_.translation, *topics_, clock));
@@ -109,13 +111,8 @@ void FilterChain::check_key_versions() {
   if (keys_) keys_->check_versions();
 }
 
-bool FilterChain::admits(FilterContext& context) const {
-  constexpr ApiKey kHeld[] = {ApiKey::kProduce, ApiKey::kCreateTopics, ApiKey::kDeleteTopics,
-                              ApiKey::kCreatePartitions, ApiKey::kDeleteRecords};
-  if (!switch_state_.gate || std::ranges::count(kHeld, context.api) == 0) return true;
-  auto& ticket = context.notes.get<WriteGate::Ticket>();
-  if (!ticket) ticket = switch_state_.gate->enter();
-  return ticket != nullptr;
+bool FilterChain::admits(FilterContext& context, ByteView head) const {
+  return !switch_state_.gate || gate_admits(*switch_state_.gate, *topics_, context, head);
 }
 
 std::shared_ptr<FilterContext> FilterChain::begin(const std::shared_ptr<Client>& client, std::int16_t key,

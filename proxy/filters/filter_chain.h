@@ -67,7 +67,8 @@ class FilterChain {
   std::shared_ptr<FilterContext> begin(const std::shared_ptr<Client>& client, std::int16_t key,
                                        std::int16_t version, std::size_t bytes);
   // False for a write while writes are held. Call it before any of the request is passed on.
-  bool admits(FilterContext& context) const;
+  // `head` is the start of its frame, by which an open transaction is recognized.
+  bool admits(FilterContext& context, ByteView head = {}) const;
   static bool wants_request(const FilterContext& context) { return context.want_request_ != 0; }
   // `frame` may have a newer version than the one that the client has sent.
   Filtered pass_request(FilterContext& context, ByteView frame, const Resume& resume);

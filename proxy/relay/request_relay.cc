@@ -29,6 +29,7 @@ using protocol::ApiKey;
 constexpr std::int16_t kFirstProduceWithTransactionalId = 3;
 constexpr std::int16_t kFirstApiVersionsWithSoftware = 3;
 constexpr std::size_t kMaxApiVersions = 64 * 1024;
+constexpr std::size_t kHeldHeadBytes = 1024;  // they include the transactional id
 // Clients are not expected to give up sooner. Watching for that costs memory and copies.
 constexpr std::chrono::milliseconds kMinTimeout(250);
 // Each pause copies the bytes behind its request. The limit credits the extra time.
@@ -123,8 +124,11 @@ FrameAction RequestRelay::on_head(ByteView head, std::size_t size) {
     filter_context_.reset();
     return {FrameAction::Kind::kSkip};
   }
-  if (filter_context_ && filter_context_->throttle.count() == 0 && !filters_->admits(*filter_context_))
-    filter_context_->throttle = kMinTimeout;
+  if (filter_context_ && filter_context_->throttle.count() == 0 &&
+      !filters_->admits(*filter_context_, head)) {
+    if (head.size() < std::min(size, kHeldHeadBytes)) return {FrameAction::Kind::kNeedMore, kHeldHeadBytes};
+    if (filter_context_->throttle.count() == 0) filter_context_->throttle = kMinTimeout;
+  }
   if (filter_context_ && filter_context_->throttle.count() > 0) return throttle(head, size);
   if (key == static_cast<std::int16_t>(ApiKey::kApiVersions) && version >= kFirstApiVersionsWithSoftware) {
     if (size > kMaxApiVersions) return {FrameAction::Kind::kFail, 0, "ApiVersions request is too long"};

@@ -142,6 +142,38 @@ class FilterChainTest : public ::testing::Test {
   std::shared_ptr<FilterContext> context;
 };
 
+TEST_F(FilterChainTest, AfterASwitchAMissingGroupEndsNoMember) {
+  chain.emplace("test", FilterSettings(), faults, traces, clock, OwnClient(), nullptr,
+                SwitchState{std::make_shared<WriteGate>(), std::make_shared<Translation>()});
+  for (const auto& [api, version] : {std::pair<ApiKey, std::int16_t>{ApiKey::kStreamsGroupHeartbeat, 0},
+                                     {ApiKey::kConsumerGroupHeartbeat, 1},
+                                     {ApiKey::kShareGroupHeartbeat, 1}}) {
+    for (const std::int64_t epoch : {-2, -1, 0, 5}) {
+      const MessagePtr request = Message::make_request(api, version),
+                       response = Message::make_response(api, version);
+      (*request)["member_epoch"].set(epoch);
+      send(*request);
+      (*response)["error_code"].set(protocol::wire(ErrorCode::kGroupIdNotFound));
+      EXPECT_EQ(errors_in(*respond(*response)).at(0),
+                protocol::wire(epoch == 0 ? ErrorCode::kGroupIdNotFound : ErrorCode::kUnknownMemberId));
+    }
+  }
+}
+
+TEST_F(FilterChainTest, AWriteIsNotAcknowledgedAfterTheEndOfTheLease) {
+  const auto gate = std::make_shared<WriteGate>();
+  chain.emplace("test", FilterSettings(), faults, traces, clock, OwnClient(), nullptr, SwitchState{gate});
+  send(*Message::make_request(ApiKey::kProduce, 9));
+  ASSERT_TRUE(chain->admits(*context));
+  gate->lease_until({});
+  const Buffer answer = frame_of(*Message::make_response(ApiKey::kProduce, 9));
+  ASSERT_TRUE(chain->wants_response(*context, answer.size()));
+  EXPECT_EQ(chain->pass_response(*context, answer, {}).kind, Filtered::Kind::kFails);
+  for (const ApiKey api : {ApiKey::kProduce, ApiKey::kEndTxn, ApiKey::kFetch, ApiKey::kHeartbeat})
+    EXPECT_EQ(chain->admits(*chain->begin(client, static_cast<std::int16_t>(api), 4, 0)),
+              api == ApiKey::kHeartbeat);
+}
+
 TEST_F(FilterChainTest, AfterASwitchEveryRequestHasTheUpstreamsTopicIds) {
   const Uuid own = Uuid::reserved(7), shown = Uuid::reserved(8);
   const auto translation = std::make_shared<Translation>(Translation{1, {{"orders", own, shown}}});
