@@ -8,6 +8,7 @@
 #include "common/clock.h"
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
+#include "proxy/switch/switch_record.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -58,7 +59,8 @@ auto CheckedCluster::read_topics(FunctionRef<bool(const std::string&)> wanted) -
   auto all = requester_->within(kFirstAnswerTime).call(client::find_topics(std::nullopt));
   if (!all) return unexpected(all.error());
   for (client::Topic& topic : *all)
-    if (!topic.internal && wanted(topic.name)) topics.push_back(std::move(topic));
+    if (!topic.internal && topic.name != kSwitchTopic && wanted(topic.name))
+      topics.push_back(std::move(topic));
   return {};
 }
 
