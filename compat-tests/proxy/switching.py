@@ -14,6 +14,7 @@ from harness.waiting import eventually, wait
 from proxy.manual import ProxyWithFile, examples
 
 PAGE = "guide/proxy.md"
+TOPIC = "__barnabas-proxy-switches"
 MIRROR_VERSION = "4.3.1"  # as in dev.d/verbs/compat
 MIRROR_HOME = ROOT / f"build/mirror-maker-{MIRROR_VERSION}"
 
@@ -53,14 +54,16 @@ class Switch(ProxyWithFile):
     def course(self) -> Any:
         return self.call("GET", "clusters")["data"][0]["switch"]
 
-    def recipe(self, target: str = "new") -> list[str]:
+    def recipe(self, target: str = "new", commit_seconds: int = 0) -> list[str]:
         """The commands before the hold, and the others."""
-        shown = {"http://127.0.0.1:9081": self.http, "$TOKEN": TOKEN, "to=new": f"to={target}"}
+        shown = {"http://127.0.0.1:9081": self.http, "$TOKEN": TOKEN, "to=new": f"to={target}",
+                 "commit_seconds=35": f"commit_seconds={commit_seconds}"}
         return examples("Switch", shown, PAGE)
 
-    def follow_recipe(self, target: str = "new") -> str:
+    def follow_recipe(self, target: str = "new", commit_seconds: int = 0) -> str:
         try:
-            output = run("bash", "-ec", "".join(self.recipe(target)), seconds=90)
+            commands = "".join(self.recipe(target, commit_seconds))
+            output = run("bash", "-ec", commands, seconds=90 + commit_seconds)
         except subprocess.TimeoutExpired:
             raise AssertionError(self.call("GET", f"switch?to={target}")) from None
         assert self.course()["target"] == target, output

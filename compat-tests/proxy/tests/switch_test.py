@@ -14,7 +14,7 @@ from harness.broker import Broker, write_properties
 from harness.secured import Security
 from harness.waiting import eventually, wait
 from harness.wire import Connection
-from proxy.switching import Switch, append, at, read_all
+from proxy.switching import TOPIC, Switch, append, at, read_all
 
 pytestmark = pytest.mark.quick
 SMALL = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}
@@ -76,7 +76,7 @@ def test_a_hold_waits_for_answers_and_is_released(proxy, old):
     with ThreadPoolExecutor() as pool:
         old.pause()
         try:
-            first = pool.submit(calls.produce, proxy.address, "orders")
+            first = pool.submit(calls.produce, proxy.address, "orders", seconds=20)
             wait("the write is in flight", is_forwarded)
             assert proxy.call("PUT", "hold?on=true")["writes"] == "draining"
         finally:
@@ -95,7 +95,7 @@ def test_a_hold_waits_for_answers_and_is_released(proxy, old):
         proxy.call("PUT", "hold?on=false")
         assert second.result() == 0
     time.sleep(0.5)
-    assert (end(old), list(calls.partitions(old.address))) == (12, [("orders", 0)])
+    assert (end(old), sorted(calls.partitions(old.address))) == (12, [(TOPIC, 0), ("orders", 0)])
 
 
 def test_obstacles(proxy, old, new):
@@ -236,12 +236,12 @@ def test_producers_of_both_clusters_with_the_same_id(proxy, old, new):
     assert end(new) == 5 + 1 + 8
 
 
-def test_two_instances_find_the_same_translation(proxy, old, new, stack, tmp_path):
+def test_a_second_instance_follows_each_step(proxy, old, new, stack, tmp_path):
     both = [proxy, stack.enter_context(Switch(tmp_path / "second", old.address, new.address))]
     append(at(new), read_all(at(old)))
     for step in ("hold?on=true", "switch?to=new", "hold?on=false"):
-        first, second = (one.call("PUT", step) for one in both)
-        assert first == second
+        proxy.call("PUT", step)
+        wait("both agree", lambda: both[1].course() == proxy.course())
     assert calls.produce(proxy.address, "orders") == 0
     assert [end(one) for one in both] == [11, 11]
 

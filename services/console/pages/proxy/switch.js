@@ -48,7 +48,10 @@ function switchDialog(cluster, to) {
       h("label", "check", force, "Switch despite obstacles, which may lose records"),
     ],
     action: "Switch",
-    submit: () => call("PUT", "barnabas/v1/proxy/switch", { query: { cluster, to, force: String(force.checked) } }),
+    submit: () =>
+      call("PUT", "barnabas/v1/proxy/switch", {
+        query: { cluster, to, force: String(force.checked), shared: String(!force.checked) },
+      }),
     isDestructive: true,
     isWide: true,
   });
@@ -65,8 +68,11 @@ export function switches(page, clusters) {
   const buttons = ({ name, writes, target, targets }) => {
     const on = writes === "open";
     const label = on ? "Hold writes" : "Release writes";
-    const effect = on ? "Producers wait, and fail after their delivery timeout." : `Producers write to ${target}.`;
-    const hold = () => call("PUT", "barnabas/v1/proxy/hold", { query: { cluster: name, on: String(on) } });
+    const effect = on
+      ? "Consumers pause, and get 35 s to commit. Then producers wait, and fail after their delivery timeout."
+      : `Producers write to ${target}.`;
+    const query = { cluster: name, on: String(on), commit_seconds: on ? "35" : "0" };
+    const hold = () => call("PUT", "barnabas/v1/proxy/hold", { query });
     const refresh = () => page.refresh();
     return [
       action("switch", label, () => confirm(label, name, effect, hold).then(refresh), "quiet", name),

@@ -1,0 +1,241 @@
+"""All instances of the proxy learn holds and switches from the clusters."""
+import itertools
+import json
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from confluent_kafka import Consumer, Producer
+
+from harness import calls
+from harness.broker import Broker, write_properties
+from harness.nodes import new_nodes, start_all
+from harness.secured import Security
+from harness.waiting import eventually, throughout, wait
+from proxy.switching import TOPIC, Switch, append, at, read_all
+
+SMALL = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
+         "group.initial.rebalance.delay.ms": 0}
+
+
+def with_orders(broker):
+    assert calls.create(broker.address, "orders", [1]) == 0
+    eventually("it has a leader", lambda: end(broker) == 0)
+    return broker
+
+
+@pytest.fixture
+def old(tmp_path, stack):
+    return with_orders(stack.enter_context(Broker(tmp_path / "old", SMALL)))
+
+
+@pytest.fixture
+def new(tmp_path, stack):
+    return with_orders(stack.enter_context(Broker(tmp_path / "new", SMALL)))
+
+
+@pytest.fixture
+def instance(tmp_path, stack, old, new):
+    folders = (tmp_path / f"proxy-{number}" for number in itertools.count())
+    return lambda more="": stack.enter_context(Switch(next(folders), old.address, new.address, more))
+
+
+def end(server):
+    return calls.end_offset(server.address, "orders")
+
+
+def write(proxy):
+    eventually("it writes", lambda: calls.produce(proxy.address, "orders", seconds=20) == 0)
+
+
+def is_held(proxy):
+    try:
+        calls.produce(proxy.address, "orders", seconds=1)
+    except OSError:
+        return True
+    return False
+
+
+@pytest.mark.parametrize("gone", ["nothing", "origin"])
+def test_a_new_instance_writes_to_the_target(instance, old, new, gone):
+    instance().follow_recipe()
+    if gone == "origin":
+        old.kill()
+    write(instance())
+    assert end(new) == 1
+
+
+def test_a_new_instance_does_not_fall_back_to_the_origin(instance, old, new):
+    instance().follow_recipe()
+    new.kill()
+    assert is_held(instance())
+    assert end(old) == 0
+
+
+def test_a_dead_target_stops_no_write(instance, old, new):
+    new.kill()
+    write(instance())
+    assert list(calls.partitions(old.address)) == [("orders", 0)]
+
+
+def test_an_instance_sleeps_through_a_switch_and_leads_back(instance, old, new):
+    first, sleeper = instance(), instance()
+    sleeper.pause()
+    with ThreadPoolExecutor() as pool:
+        try:
+            written = pool.submit(write, sleeper)
+            first.follow_recipe()
+        finally:
+            sleeper.resume()
+        written.result()
+    assert (end(old), end(new)) == (0, 1)
+    append(at(old), read_all(at(new)))
+    sleeper.follow_recipe("origin")
+    write(first)
+    write(instance())
+    assert (end(old), end(new)) == (3, 1)
+
+
+@pytest.mark.parametrize("then", ["repeat", "release", "overtake"])
+def test_a_switch_is_interrupted(instance, old, new, then):
+    first, second = instance(), instance()
+    first.call("PUT", "hold?on=true")
+    with ThreadPoolExecutor() as pool:
+        answer = pool.submit(first.ask, "PUT", "switch?to=new")
+        wait("it is sealed", lambda: "has begun a switch" in second.course()["problem"])
+        if then == "overtake":
+            second.call("PUT", "hold?on=false")
+            assert answer.result()[0] == 409
+        else:
+            first.crash()
+            assert is_held(first)
+    if then == "repeat":
+        second.call("PUT", "switch?to=new")
+    second.call("PUT", "hold?on=false")
+    write(first)
+    write(second)
+    assert end(old if then == "repeat" else new) == 0
+
+
+def test_a_dead_origin_learns_a_forced_switch_when_it_returns(instance, old, new):
+    first, second = instance(), instance()
+    old.kill()
+    first.call("PUT", "switch?to=new&force=true&shared=true")
+    write(second)
+    old.start()
+    eventually("the origin has the record", lambda: calls.end_offset(old.address, TOPIC) > 0)
+    new.kill()
+    assert is_held(instance())
+
+
+def test_a_switch_in_a_state_file_of_0_2_0_gets_recorded(instance, new):
+    first = instance()
+    first.stop()
+    host, port = new.address.split(":")
+    stored = {"held": False, "generation": 1, "topics": [], "servers": [{"host": host, "port": int(port)}]}
+    first.state.write_text(json.dumps({"clusters": {}, "switches": {"default": stored}}))
+    write(first.start())
+    write(instance())
+    assert end(new) == 2
+
+
+def test_another_name_is_another_cluster(instance, old):
+    instance().follow_recipe()
+    write(instance("name: other"))
+    assert end(old) == 1
+
+
+def test_copied_records_do_not_count(instance, old, new):
+    instance().follow_recipe()
+    append(at(new), read_all(at(old), TOPIC))
+    write(instance())
+    assert end(new) == 1
+
+
+@pytest.mark.parametrize("prefix", ["", "__"])
+def test_clients_cannot_reach_the_records(instance, prefix):
+    proxy, name = instance(f"prefix: {prefix}" if prefix else ""), TOPIC.removeprefix(prefix)
+    assert calls.create(proxy.address, name, [1]) == 29
+    for on in ("true", "false"):
+        proxy.call("PUT", f"hold?on={on}")
+    assert calls.produce(proxy.address, name) == 29
+    deleted = calls.ask(proxy.address, "DeleteTopics", {"TopicNames": [name]}, 5)
+    assert deleted["Responses"][0]["ErrorCode"] == 29
+    assert (name, 0) not in calls.partitions(proxy.address)
+
+
+def test_the_lease_outlives_the_leader_of_the_records(tmp_path, stack, new):
+    nodes = new_nodes([Broker] * 3, tmp_path, SMALL)
+    start_all(nodes)
+    for node in nodes:
+        stack.callback(node.stop)
+    proxy = stack.enter_context(Switch(tmp_path / "proxy", nodes[0].address, new.address))
+    for on in ("true", "false"):
+        proxy.call("PUT", f"hold?on={on}")
+    nodes[calls.partitions(nodes[0].address)[TOPIC, 0]["LeaderId"] - 1].kill()
+    throughout("it has a lease", lambda: proxy.course()["lease"], 5)
+
+
+def test_a_login_without_the_right_acts_alone(tmp_path, stack, new):
+    security, old = Security(tmp_path, "SASL_PLAINTEXT"), Broker(tmp_path / "old", SMALL)
+    security.secure(old)
+    old.change({"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                "super.users": "User:admin;User:ANONYMOUS"})
+    stack.enter_context(old)
+    own = write_properties(tmp_path / "own", security.of_java("alice"))
+    plain = write_properties(tmp_path / "plain", {"security.protocol": "PLAINTEXT"})
+    proxy = stack.enter_context(Switch(
+        tmp_path / "proxy", old.address, f"{new.address} upstream_security={plain}",
+        f"upstream_security: {own}"))
+    assert proxy.course()["lease"]
+    assert "acts alone" in proxy.course()["problem"]
+    assert proxy.ask("PUT", "switch?to=new&force=true&shared=true")[0] == 409
+    assert proxy.call("PUT", "hold?on=false")["writes"] == "open"
+    assert "copy of the state file" in proxy.call("PUT", "switch?to=new&force=true")["warnings"][-1]
+
+
+def test_an_open_transaction_finishes_and_the_next_one_waits(instance, old):
+    first, second = instance(), instance()
+    assert calls.create(old.address, "more", [1]) == 0
+    producer = Producer(at(second) | {"transactional.id": "shop"})
+    producer.init_transactions(30)
+    producer.begin_transaction()
+    producer.produce("orders", "before")
+    assert producer.flush(20) == 0
+    first.call("PUT", "hold?on=true")
+    wait("both hold", lambda: second.course()["writes"] == "held")
+    for topic in ("orders", "more"):
+        producer.produce(topic, "during")
+    producer.commit_transaction(10)
+    producer.begin_transaction()
+    producer.produce("orders", "next")
+    assert (producer.flush(2), end(old)) == (1, 3)
+    first.call("PUT", "hold?on=false")
+    producer.commit_transaction(10)
+
+
+@pytest.mark.parametrize("protocol", ["classic", "consumer"])
+def test_a_running_group_repeats_nothing(instance, old, new, stack, protocol):
+    def poll_until(condition):
+        wait("it reads", lambda: seen.extend(one.offset() for one in consumer.consume(9, 0.1)) or condition())
+
+    first, second, seen = instance(), instance(), []
+    consumer = Consumer(at(second) | {"group.id": "readers", "group.protocol": protocol,
+                                      "auto.offset.reset": "earliest"})
+    stack.callback(consumer.close)
+    consumer.subscribe(["orders"])
+    write(first)
+    poll_until(lambda: seen)
+    with ThreadPoolExecutor() as pool:
+        hold = pool.submit(first.call, "PUT", "hold?on=true&commit_seconds=7")
+        poll_until(lambda: second.course()["reads"] == "paused")
+        write(second)
+        poll_until(hold.done)
+        assert (seen, calls.committed(old.address, "readers", "orders")) == ([0], 1)
+        append(at(new), read_all(at(old)))
+        switch = pool.submit(first.call, "PUT", "switch?to=new")
+        poll_until(switch.done)
+    assert not [one for one in switch.result()["warnings"] if "have joined" in one]
+    first.call("PUT", "hold?on=false")
+    write(first)
+    poll_until(lambda: 2 in seen)
+    assert seen == [0, 1, 2]
