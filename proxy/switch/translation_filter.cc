@@ -132,6 +132,10 @@ class TranslationFilter final : public Filter {
       request["node_id"].set(-1);
     }
     Asked& asked = context.notes.get<Asked>();
+    if (request.api == ApiKey::kStreamsGroupTopologyDescriptionUpdate) {
+      asked.is_of_member = true;
+      return;
+    }
     // The target cannot know whether this producer was fenced before the switch.
     if (request.api == ApiKey::kInitProducerId && !request["transactional_id"].is_null() &&
         is_older(request["producer_id"].number())) {
@@ -151,7 +155,8 @@ class TranslationFilter final : public Filter {
 
   bool wants_response(FilterContext& context) override {
     return std::ranges::count(kTranslatedApis, context.api) > 0 ||
-           std::ranges::count(kApisWithProducerIds, context.api) > 0;
+           std::ranges::count(kApisWithProducerIds, context.api) > 0 ||
+           context.api == ApiKey::kStreamsGroupTopologyDescriptionUpdate;
   }
 
   void on_response(FilterContext& context, Message& response) override {

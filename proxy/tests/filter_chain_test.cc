@@ -158,6 +158,10 @@ TEST_F(FilterChainTest, AfterASwitchAMissingGroupEndsNoMember) {
                 protocol::wire(epoch == 0 ? ErrorCode::kGroupIdNotFound : ErrorCode::kUnknownMemberId));
     }
   }
+  send(*Message::make_request(ApiKey::kStreamsGroupTopologyDescriptionUpdate, 0));
+  const MessagePtr refused = Message::make_response(ApiKey::kStreamsGroupTopologyDescriptionUpdate, 0);
+  (*refused)["error_code"].set(protocol::wire(ErrorCode::kGroupIdNotFound));
+  EXPECT_EQ(errors_in(*respond(*refused)).at(0), protocol::wire(ErrorCode::kUnknownMemberId));
 }
 
 TEST_F(FilterChainTest, AWriteIsNotAcknowledgedAfterTheEndOfTheLease) {
