@@ -299,7 +299,6 @@ def test_many_partitions_far_away(tmp_path, stack, old, new):
     assert found(behind_delay(tmp_path, stack, old, new, 100)) == ""
 
 
-@pytest.mark.quick
 def test_checks_continue_and_a_forced_switch_copies_commits(tmp_path, stack, old, new):
     append(at(new), write(old, (f"{number:1000}" for number in range(9000))))
     commit(old, 8900)
