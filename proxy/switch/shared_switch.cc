@@ -28,6 +28,7 @@ struct SharedSwitch::Place {
   bool is_upstream = false, has_login = false;
   std::optional<client::Cluster> cluster;
   std::jthread thread;
+  std::atomic<bool> refuses_login = false;  // since its last answer
 
   Mutex turn;                    // for the next three; it is locked before mutex_
   std::optional<SwitchLog> log;  // none: the target's security cannot be read
@@ -38,6 +39,7 @@ struct SharedSwitch::Place {
   bool was_asked = false;
   std::string objection;  // to a lease
   std::string trouble;
+  WriteGate::Time unused_until;  // one lease after it had no topic
 };
 
 SharedSwitch::SharedSwitch(const ClusterSettings& running, const std::string& key,
@@ -60,7 +62,10 @@ SharedSwitch::SharedSwitch(const ClusterSettings& running, const std::string& ke
                                                  .connect_timeout = WriteGate::kLease * 2,
                                                  .metadata_timeout = WriteGate::kLease,
                                                  .security = *security});
-    place.log.emplace(*place.cluster, key);
+    std::vector<Address> others;
+    for (const SwitchTarget& other : running.targets)
+      if (&other != &target) others.insert(others.end(), other.servers.begin(), other.servers.end());
+    place.log.emplace(*place.cluster, key, std::move(others));
   }
   for (const auto& place : places_) place->thread = std::jthread([this, &one = *place] { follow(one); });
 }
@@ -78,6 +83,7 @@ void SharedSwitch::stop() {
   for (const auto& place : places_) {
     if (place->cluster) place->cluster->stop();
     place->thread.join();
+    const MutexLock turn(place->turn);  // a running change needs the I/O threads for its end
   }
 }
 
@@ -97,7 +103,9 @@ bool SharedSwitch::is_denial(const client::Error& error) {
   return error.kind == client::Error::Kind::kNotAuthenticated ||
          error.code == ErrorCode::kTopicAuthorizationFailed ||
          error.code == ErrorCode::kClusterAuthorizationFailed || error.code == ErrorCode::kPolicyViolation ||
-         error.code == ErrorCode::kInvalidConfig || error.code == ErrorCode::kInvalidReplicationFactor;
+         error.code == ErrorCode::kInvalidConfig || error.code == ErrorCode::kInvalidReplicationFactor ||
+         error.code == ErrorCode::kInvalidTopicException ||
+         error.kind == client::Error::Kind::kUnsupportedVersion;
 }
 
 SharedSwitch::Place& SharedSwitch::place_of(const std::vector<Address>& servers) const {
@@ -117,14 +125,19 @@ void SharedSwitch::follow(Place& place) {
 
 SharedSwitch::Outcome SharedSwitch::read(Place& place) {
   using Kind = client::Error::Kind;
+  {
+    const MutexLock lock(mutex_);
+    if (is_stopped_) return unexpected(client::Error{Kind::kStopped, "the cluster was reloaded or stopped"});
+  }
   if (!place.log) return unexpected(client::Error{Kind::kCannotConnect, "its security cannot be read"});
   Outcome done = place.log->read();
+  if (done || done.error().kind == Kind::kNotAuthenticated) place.refuses_login = !done;
   if (done) return done;
   // Brokers that demand a login just close the connection.
   if (place.is_upstream && !place.has_login && !place.log->was_reached() && own_.gate->sees_logins)
     return unexpected(client::Error{Kind::kNotAuthenticated, "the proxy has no login of its own"});
-  // Where the topic is known to exist, other instances may rely on it.
-  if (is_denial(done.error()) && place.log->last())
+  // Where the topic is known to exist, other instances may rely on it. A failed login may work for them.
+  if (done.error().kind == Kind::kNotAuthenticated || (is_denial(done.error()) && place.log->last()))
     return unexpected(client::Error{Kind::kCannotConnect, concat(done.error())});
   return done;
 }
@@ -161,6 +174,15 @@ std::string SharedSwitch::objection_in(const Place& place, RecordStanding standi
   if (is_known) learned_(later);
   return concat("The cluster was switched to ", later.servers.front(),
                 is_known ? "." : ", which targets lacks.");
+}
+
+// A switch creates the topic in its target before the seal, so targets without one can give the lease, too.
+WriteGate::Time SharedSwitch::lease_end() const {
+  if (!place_of(own_.servers).refuses_login) return lease_end_;
+  WriteGate::Time end = WriteGate::Time::max();
+  for (const auto& one : places_)
+    if (!one->is_upstream) end = std::min(end, one->unused_until);
+  return std::max(end, lease_end_);
 }
 
 void SharedSwitch::look(Place& place) {
@@ -203,9 +225,12 @@ void SharedSwitch::look(Place& place) {
   const MutexLock lock(mutex_);
   if (is_stopped_) return;
   place.was_asked = true;
+  if (done && !place.log->has_topic()) place.unused_until = began + WriteGate::kLease;
   if (objection) place.objection = *objection;
   if (place.is_upstream) {
     if (done || is_alone) lease_end_ = is_sealed ? WriteGate::Time() : began + WriteGate::kLease;
+    // An instance that cannot read sees no seal, so a slow refusal need not interrupt its clients.
+    if (is_alone && !objection) lease_end_ = began + kDeniedInterval;
     place.trouble = is_sealed ? "An instance has begun a switch." : "";
     if (!done)
       place.trouble = concat(is_alone ? "This instance acts alone, because it cannot use " : "Cannot use ",
@@ -216,7 +241,7 @@ void SharedSwitch::look(Place& place) {
   if (objector != places_.end() || is_sealed)
     gate.lease_until({});
   else if (std::ranges::all_of(places_, &Place::was_asked))
-    gate.lease_until(lease_end_);
+    gate.lease_until(lease_end());
   const std::string& now =
       objector != places_.end() ? (*objector)->objection : place_of(own_.servers).trouble;
   if (std::exchange(problem_, now).empty() && !now.empty()) shared_switch_logger.warn(name_, ": ", now);
@@ -278,9 +303,9 @@ SharedSwitch::Outcome SharedSwitch::prepare(const SwitchTarget& target) {
 
 Result<std::int64_t, client::Error> SharedSwitch::seal() {
   std::int64_t revision = 0;
-  const Outcome done = change([&revision](SwitchRecord& record) {
+  const Outcome done = change([this, &revision](SwitchRecord& record) {
     const bool was_sealed = std::exchange(record.is_sealed, true);
-    revision = record.revision + (was_sealed ? 0 : 1);
+    revision = was_sealed ? record.revision : place_of(own_.servers).log->next_revision();
     return record.is_held;
   });
   if (!done) return unexpected(done.error());

@@ -62,6 +62,7 @@ class SharedSwitch {
   SwitchRecord own_record(const Place& place) const;
   void look(Place& place);
   std::string objection_in(const Place& place, RecordStanding standing);
+  WriteGate::Time lease_end() const REQUIRES(mutex_);
   // `edit` returns false if the record does not allow the change.
   Outcome change(FunctionRef<bool(SwitchRecord&)> edit);
 

@@ -4,12 +4,14 @@
 #include <thread>
 #include <utility>
 
+#include "client/admin/configs.h"
 #include "client/admin/requester.h"
 #include "client/consumer/requests.h"
 #include "client/producer/append.h"
 #include "common/clock.h"
 #include "common/strings/text.h"
 #include "proxy/state_file.h"
+#include "proxy/switch/targets.h"
 #include "records/batch_builder.h"
 
 namespace barnabas::proxy {
@@ -48,7 +50,7 @@ SwitchLog::Outcome SwitchLog::read() {
   const std::string identity = exists ? concat(found->cluster.cluster_id, " ", topic.id) : "";
   if (std::exchange(identity_, identity) != identity) {
     next_ = 0;
-    last_.reset();
+    last_ = newest_ = std::nullopt;
   }
   if (!exists) return {};
   const client::Partition& partition = topic.partitions.front();
@@ -57,7 +59,7 @@ SwitchLog::Outcome SwitchLog::read() {
   if (!end) return unexpected(end.error());
   if (*end < next_) {  // the log has lost records
     next_ = 0;
-    last_.reset();
+    last_ = newest_ = std::nullopt;
   }
   while (next_ < *end)
     if (Outcome fetched = fetch(); !fetched) return fetched;
@@ -95,8 +97,12 @@ SwitchLog::Outcome SwitchLog::fetch() {
   const auto take = [this](const client::ReceivedRecord& one) {
     if (!one.record->key || as_text(*one.record->key) != key_) return true;
     const auto record = parse_switch_record(as_text(one.record->value.value_or(ByteView())));
-    if (record && record->replaces(last_, identity_)) last_ = record;
-    return record.has_value();
+    if (!record || !record->replaces(newest_, identity_)) return record.has_value();
+    newest_ = record;
+    if (share_a_server(record->family, other_targets_) &&
+        (!last_ || record->generation() >= last_->generation()))
+      last_ = record;
+    return true;
   };
   const auto is_valid = client::read_fetched(
       switch_partition(), fetched->records ? fetched->records->contiguous() : ByteView(), {}, position, take);
@@ -110,7 +116,7 @@ SwitchLog::Outcome SwitchLog::fetch() {
 }
 
 SwitchLog::Outcome SwitchLog::create() {
-  if (!identity_.empty()) return {};
+  if (next_ > 0) return {};
   const auto replicas = static_cast<std::int32_t>(std::clamp<std::size_t>(brokers_, 1, 3));
   // Compaction would keep the loser of two changes.
   const client::NewTopic topic{.name = std::string(kSwitchTopic),
@@ -121,10 +127,18 @@ SwitchLog::Outcome SwitchLog::create() {
                                            {"retention.bytes", "-1"},
                                            {"max.message.bytes", "8000000"},
                                            {"min.insync.replicas", replicas == 3 ? "2" : "1"}}};
+  if (has_topic()) {  // a client's question may have created it; the login need not have this right
+    std::vector<client::ConfigChange> changes;
+    for (const auto& [name, value] : topic.configs)
+      if (name != "min.insync.replicas") changes.push_back({name, value});
+    (void)client::Requester(cluster_, kSwitchLogTime)
+        .call(client::alter_configs({.name = topic.name}, changes));
+    return {};
+  }
   const auto made = client::Requester(cluster_, kSwitchLogTime).call(client::create_topic(topic));
   if (!made && made.error().code != ErrorCode::kTopicAlreadyExists) return unexpected(made.error());
   return repeat_for_switch_log([this]() -> Outcome {
-    if (Outcome done = read(); !done || !identity_.empty()) return done;
+    if (Outcome done = read(); !done || has_topic()) return done;
     return client::refusal(ErrorCode::kUnknownTopicOrPartition);
   });
 }
@@ -150,7 +164,7 @@ SwitchLog::Outcome SwitchLog::append(std::string_view key, std::string_view valu
 }
 
 SwitchLog::Outcome SwitchLog::write(SwitchRecord record) {
-  record.revision = last_ ? last_->revision + 1 : 1;
+  record.revision = next_revision();
   if (Outcome made = create(); !made) return made;
   record.log = identity_;
   const std::string text = print_switch_record(record);

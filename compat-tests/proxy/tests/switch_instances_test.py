@@ -47,7 +47,8 @@ def write(proxy):
     eventually("it writes", lambda: calls.produce(proxy.address, "orders", seconds=20) == 0)
 
 
-def is_held(proxy):
+def is_held(proxy, target="new"):
+    wait("it knows its target", lambda: proxy.course()["target"] == target)
     try:
         calls.produce(proxy.address, "orders", seconds=1)
     except OSError:
@@ -107,7 +108,7 @@ def test_a_switch_is_interrupted(instance, old, new, then):
             assert answer.result()[0] == 409
         else:
             first.crash()
-            assert is_held(first)
+            assert is_held(first, "origin")
     if then == "repeat":
         second.call("PUT", "switch?to=new")
     second.call("PUT", "hold?on=false")
@@ -142,6 +143,53 @@ def test_another_name_is_another_cluster(instance, old):
     instance().follow_recipe()
     write(instance("name: other"))
     assert end(old) == 1
+
+
+@pytest.mark.parametrize("common", ["origin", "target"])
+def test_deployments_with_one_common_cluster_share_nothing(tmp_path, stack, instance, old, new, common):
+    third = with_orders(stack.enter_context(Broker(tmp_path / "third", SMALL)))
+    origin, target = (old, third) if common == "origin" else (third, new)
+    first, other = instance(), stack.enter_context(Switch(tmp_path / "other", origin.address, target.address))
+    first.follow_recipe()
+    assert [other.course()[key] for key in ("target", "writes", "problem")] == ["origin", "open", ""]
+    other.follow_recipe()
+    other.call("PUT", "hold?on=true")
+    write(instance())
+    assert (end(old), end(new), end(third)) == (0, 1, 0)
+
+
+def test_a_topic_that_a_client_has_created_keeps_the_records(instance, old):
+    assert calls.create(old.address, TOPIC, [1]) == 0
+    eventually("it has a leader", lambda: calls.end_offset(old.address, TOPIC) == 0)
+    instance().call("PUT", "hold?on=true")
+    wait("nothing expires", lambda: "retention.ms=-1" in old.tool(f"configs --describe --topic {TOPIC}"))
+
+
+def test_it_stops_during_a_switch(instance):
+    proxy = instance()
+    proxy.call("PUT", "hold?on=true")
+    with ThreadPoolExecutor() as pool:
+        pool.submit(proxy.ask, "PUT", "switch?to=new")
+        wait("it is sealed", lambda: "has begun a switch" in proxy.course()["problem"])
+        proxy.process.terminate()
+        assert proxy.process.wait(30) == 0
+
+
+def test_a_failed_login_has_a_lease_until_a_switch_is_prepared(tmp_path, stack, new):
+    security, old = Security(tmp_path, "SASL_PLAINTEXT"), Broker(tmp_path / "old", SMALL)
+    security.secure(old)
+    stack.enter_context(old)
+    wrong = {"sasl.jaas.config": security.jaas("alice").replace('password="', 'password="wrong')}
+    own = write_properties(tmp_path / "own", security.of_java("alice") | wrong)
+    plain = write_properties(tmp_path / "plain", {"security.protocol": "PLAINTEXT"})
+    proxy = stack.enter_context(Switch(
+        tmp_path / "proxy", old.address, f"{new.address} upstream_security={plain}",
+        f"upstream_security: {own}"))
+    wait("it says why", lambda: proxy.course()["problem"].startswith("Cannot use"))
+    wait("it has a lease", lambda: proxy.course()["lease"])
+    assert calls.create(new.address, TOPIC, [1]) == 0
+    wait("the lease ends", lambda: not proxy.course()["lease"])
+    throughout("it gets no other", lambda: not proxy.course()["lease"], 1)
 
 
 def test_copied_records_do_not_count(instance, old, new):
