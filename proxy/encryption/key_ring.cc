@@ -94,9 +94,19 @@ void KeyRing::try_keys(const std::vector<EncryptRule>& rules) {
       std::ranges::replace(topic, '*', 'x');
       const std::string name = rule.key_for(topic);
       if (!is_key_name(name) || !tried.insert(name).second) continue;
-      if (const FoundKey key = ask(service, {name}); !key && (name == rule.key || key.error().is_temporary()))
+      const bool was_up = is_service_up_;
+      const FoundKey key = ask(service, {name});
+      if (key || (name != rule.key && !key.error().is_temporary())) continue;
+      const std::string& reason = key.error().reason;
+      if (name != rule.key_for(rule.topic) && reason.contains("permission denied") &&
+          !reason.contains("invalid token")) {
+        is_service_up_ = was_up;  // a policy may name each key
+        key_ring_logger.info("Vault denies the invented key ", name, ", so the keys of '", rule.text,
+                             "' are checked at their first use");
+      } else {
         key_ring_logger.warn("Cannot use the key ", name, " of ", keys_file_, " for '", rule.text,
-                             "': ", key.error().reason);
+                             "': ", reason);
+      }
     }
   });
 }

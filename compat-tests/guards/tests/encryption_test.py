@@ -401,6 +401,16 @@ def test_a_refused_token_shows_before_the_first_record(transit, start, topic):
     assert 'key_service_up{cluster="default"} 1' in metrics(proxy)
 
 
+@pytest.mark.parametrize("more", ["", ", invalid token"])
+def test_a_policy_may_deny_the_invented_key(broker, transit, keys, tmp_path, more):
+    transit.failure = 403, json.dumps({"errors": [f"permission denied{more}"]})
+    rules = f"encrypt: key=of-{{topic}}\nencryption_keys: {keys}"
+    with Guard(tmp_path / "proxy", broker.address, rules) as proxy:
+        wait("the trial", lambda: "key of-x" in proxy.log())
+        assert ("Cannot use" in proxy.log()) == bool(more)
+        assert ('key_service_up{cluster="default"} 0' in metrics(proxy)) == bool(more)
+
+
 def test_a_new_token_closes_no_connection(transit, keys, start, topic):
     token, url = keys.parent / "vault-token", keys.read_text().splitlines()[0]
     lines = shown("Use Vault", keys.parent).splitlines()[1:]
