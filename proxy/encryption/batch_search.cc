@@ -68,9 +68,8 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
     return checked(topics.empty() ? nullptr : &topics.front().partitions);
   }
 
-  // From the batch's first record. Sequences have 31 bits and wrap.
   std::int32_t distance_to(std::int32_t sequence) const {
-    return static_cast<std::int32_t>((std::int64_t{sequence} - batch_.sequence) * 2) / 2;
+    return sequence_distance(batch_.sequence, sequence);
   }
 
   void take_leader(const protocol::MetadataResponse& response) {
@@ -151,7 +150,8 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
       const bool is_stamped = one.timestamp_type() == records::TimestampType::kLogAppendTime;
       has_reached_batch_ |= first <= 0;
       // Some producers give the sequences of a failed batch to other records.
-      if (first == 0 && !is_stamped && one.base_timestamp() != batch_.first_timestamp) continue;
+      if (first == 0 && !is_stamped && one.base_timestamp() != batch_.first_timestamp)
+        return done_(unexpected(SearchFailure::kOtherRecords));
       if (first >= 0 && one.last_offset_delta() < batch_.count - first)
         pieces_[first] = {one.last_offset_delta() + 1, one.base_offset(),
                           is_stamped ? one.max_timestamp() : -1};

@@ -9,6 +9,11 @@
 
 namespace barnabas::proxy {
 
+// Negative if `to` is earlier. Sequences have 31 bits and wrap.
+inline std::int32_t sequence_distance(std::int32_t from, std::int32_t to) {
+  return static_cast<std::int32_t>((std::int64_t{to} - from) * 2) / 2;
+}
+
 // As the upstream knows it.
 struct SoughtBatch {
   std::string topic;
@@ -33,7 +38,7 @@ struct StoredRecords {
   }
 };
 
-enum class SearchFailure : std::uint8_t { kNoContact, kTemporary, kLasting };
+enum class SearchFailure : std::uint8_t { kNoContact, kTemporary, kLasting, kOtherRecords };
 using SearchOutcome = Result<StoredRecords, SearchFailure>;
 
 // Counts only replicated records. Calls `done` once, on the sender's thread.

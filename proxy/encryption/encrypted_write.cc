@@ -1,6 +1,7 @@
 #include "proxy/encryption/encrypted_write.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "proxy/encryption/size_limits.h"
@@ -9,6 +10,14 @@ namespace barnabas::proxy {
 namespace {
 
 using protocol::ErrorCode;
+
+// The partitions and producers whose last split batch on a connection has succeeded.
+struct SoundStreams {
+  static auto of(const SoughtBatch& batch) {
+    return std::tuple(batch.topic, batch.partition, batch.producer, batch.epoch);
+  }
+  std::set<std::tuple<std::string, std::int32_t, std::int64_t, std::int16_t>> all;
+};
 
 bool has_failed_partition(const protocol::ProduceResponse& response) {
   bool has_failed = false;
@@ -27,6 +36,7 @@ EncryptedWrite* EncryptedWrite::of(FilterContext* context) {
 void EncryptedWrite::begin(Message& request) {
   constexpr std::int16_t kFirstWithIds = 13;
   version_ = request.version;
+  awaits_replicas_ = request["acks"].number() < 0;
   visit_names(request, [&](const Name& name) {
     if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
     name.item["partition_data"].for_each([&](const Field& partition) {
@@ -44,13 +54,17 @@ void EncryptedWrite::begin(Message& request) {
                       .count = whole.count(),
                       .first_timestamp = whole.base_timestamp()};
       if (version_ >= kFirstWithIds && name.id != nullptr) batch.topic_id = *name.id;
-      batch.shown_producer = plan.producer;
+      batch.plain = std::move(plan.plain);
+      batch.is_retry = plan.is_retry;
       batch.has_limit = plan.limit.has_value();
       batch.sent = whole.count();
       if (!plan.is_cut) return;
-      held_bytes_ += payload->size();
+      held_bytes_ += payload->size() + batch.plain.size();
       batch.cutter = std::make_unique<BatchCutter>(*payload, plan.limit.value_or(SizeLimits::kDefaultBytes));
-      if (plan.limit && payload->size() > *plan.limit) *payload = next_piece(batch);
+      batch.stored =
+          pieces_->take(batch.sought.topic, batch.sought.partition, records::BatchView(batch.plain));
+      if (batch.stored.count > 0 || (plan.limit && payload->size() > *plan.limit))
+        *payload = next_piece(batch);
     });
     return Fate::kStays;
   });
@@ -82,10 +96,17 @@ EncryptedWrite::Answer* EncryptedWrite::answer_for(const Batch& batch, protocol:
   return nullptr;
 }
 
+// The broker may have taken the first piece for that of a batch which has failed at another instance.
+bool EncryptedWrite::doubts_success(const Batch& batch) const {
+  return batch.sought.producer >= 0 && !batch.is_whole && batch.stored.count == 0 && batch.has_limit &&
+         !batch.is_retry &&
+         !client_.lasting_notes->get<SoundStreams>().all.contains(SoundStreams::of(batch.sought));
+}
+
 bool EncryptedWrite::searches(Batch& batch, const Answer& answer, const Resume& resume) {
-  if (answer.error_code != protocol::wire(ErrorCode::kOutOfOrderSequenceNumber) || batch.found ||
-      own_client_ == nullptr)
-    return false;
+  const bool is_unclear = answer.error_code == protocol::wire(ErrorCode::kOutOfOrderSequenceNumber) ||
+                          (answer.error_code == 0 && doubts_success(batch));
+  if (!is_unclear || batch.found || own_client_ == nullptr) return false;
   is_searching_ = true;
   search_batch(*own_client_, batch.sought, [self = shared_from_this(), &batch, resume](SearchOutcome found) {
     batch.found = found;
@@ -100,17 +121,22 @@ bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
   const ErrorCode code = protocol::error_from_wire(answer.error_code);
   StoredRecords& stored = batch.stored;
   if (code == ErrorCode::kMessageTooLarge && batch.cutter && batch.is_whole) return true;
+  const SearchOutcome found = batch.found.value_or(unexpected(SearchFailure::kLasting));
+  // Without a limit, the proxy's own client may never have worked.
+  if (!found && found.error() != SearchFailure::kLasting &&
+      (found.error() != SearchFailure::kNoContact || batch.has_limit)) {
+    const bool is_taken = found.error() == SearchFailure::kOtherRecords;
+    answer.error_code =
+        protocol::wire(is_taken ? ErrorCode::kOutOfOrderSequenceNumber : ErrorCode::kRequestTimedOut);
+    answer.error_message =
+        is_taken ? kSequencesTaken : "The proxy cannot find out at present whether the batch is stored.";
+    answer.base_offset = -1;
+    return false;
+  }
   if (code == ErrorCode::kNone || code == ErrorCode::kDuplicateSequenceNumber) {
     stored.add({sent, answer.base_offset, answer.log_append_time_ms});
+    if (found) batch.found.reset();
   } else if (code == ErrorCode::kOutOfOrderSequenceNumber) {
-    const SearchOutcome found = batch.found.value_or(unexpected(SearchFailure::kLasting));
-    // Without a limit, the proxy's own client may never have worked.
-    if (!found && (found.error() == SearchFailure::kTemporary ||
-                   (found.error() == SearchFailure::kNoContact && batch.has_limit))) {
-      answer.error_code = protocol::wire(ErrorCode::kRequestTimedOut);
-      answer.error_message = "The proxy cannot find out at present whether the batch is stored.";
-      return false;
-    }
     if (found && (found->count == count || (batch.cutter && found->count > stored.count))) {
       stored = *found;
       batch.found.reset();  // the first attempt may still be writing
@@ -121,12 +147,6 @@ bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
     }
   } else {
     if (stored.count == 0) return false;
-    // After MESSAGE_TOO_LARGE, Java repeats the same records in smaller batches.
-    if (batch.shown_producer >= 0 && !protocol::is_retriable(code) && code != ErrorCode::kMessageTooLarge) {
-      const SoughtBatch& failed = batch.sought;
-      client_.lasting_notes->get<SpentSequences>().add(
-          {failed.topic, failed.partition, batch.shown_producer, failed.epoch}, failed.sequence);
-    }
     for (auto& record : answer.record_errors) record.batch_index += stored.count;
     if (code == ErrorCode::kNotEnoughReplicas)
       answer.error_code = protocol::wire(ErrorCode::kNotEnoughReplicasAfterAppend);
@@ -140,6 +160,25 @@ bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
   answer.base_offset = stored.offset < 0 ? unknown_offset() : stored.offset;
   answer.log_append_time_ms = stored.append_time_ms;
   return false;
+}
+
+void EncryptedWrite::note_end(const Batch& batch, const Answer& answer) const {
+  constexpr std::size_t kMaxStreams = 10'000;
+  if (batch.is_whole) return;
+  const ErrorCode code = protocol::error_from_wire(answer.error_code);
+  const bool is_idempotent = batch.sought.producer >= 0;
+  auto& sound = client_.lasting_notes->get<SoundStreams>().all;
+  if (code == ErrorCode::kNone) {
+    if (sound.size() == kMaxStreams) sound.clear();
+    if (is_idempotent) sound.insert(SoundStreams::of(batch.sought));
+    return;
+  }
+  sound.erase(SoundStreams::of(batch.sought));
+  // A retry may skip only pieces that outlast their leader, in a topic that still exists.
+  const bool may_skip = awaits_replicas_ && protocol::is_retriable(code) &&
+                        code != ErrorCode::kUnknownTopicOrPartition && code != ErrorCode::kUnknownTopicId;
+  if (batch.stored.count > 0 && (is_idempotent ? code != ErrorCode::kOutOfOrderSequenceNumber : may_skip))
+    pieces_->add(batch.sought.topic, batch.sought.partition, records::BatchView(batch.plain), batch.stored);
 }
 
 // Java takes -1 for unknown. librdkafka adds each record's index even to that, so the sums must stay
@@ -176,7 +215,10 @@ Result<EncryptedWrite::Step, std::string> EncryptedWrite::take_response(ByteView
     if (batch.sent == 0) continue;
     Answer& answer = *answer_for(batch, merged);
     answer = *answer_for(batch, response);
-    if (!advance(batch, answer)) continue;
+    if (!advance(batch, answer)) {
+      note_end(batch, answer);
+      continue;
+    }
     if (last == nullptr || last->sought.topic != batch.sought.topic) {
       next.topic_data.emplace_back().topic_id = batch.topic_id;
       if (batch.topic_id.is_zero()) next.topic_data.back().name = batch.sought.topic;

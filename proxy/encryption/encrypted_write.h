@@ -12,7 +12,7 @@
 #include "protocol/messages/produce_response.h"
 #include "proxy/encryption/batch_cutter.h"
 #include "proxy/encryption/batch_search.h"
-#include "proxy/encryption/spent_sequences.h"
+#include "proxy/encryption/stored_pieces.h"
 #include "proxy/filters/filter.h"
 #include "proxy/message_frame.h"
 
@@ -22,11 +22,15 @@ namespace barnabas::proxy {
 // Belongs to the connection's thread. Frames include their length.
 class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
  public:
+  static constexpr const char* kSequencesTaken =
+      "A part of a failed batch is stored. The producer needs a new epoch.";
+
   struct Plan {
     std::string topic;                 // its name in the upstream
     std::optional<std::size_t> limit;  // nullopt: the batch is cut only after the broker has refused it
     bool is_cut = false;
-    std::int64_t producer = -1;  // as the client knows it
+    Buffer plain = {};      // the batch as the client has sent it, if it is cut
+    bool is_retry = false;  // StoredPieces knows its records
   };
   struct Step {
     enum class Kind : std::uint8_t {
@@ -42,8 +46,8 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   static EncryptedWrite* of(FilterContext* context);
 
   // `own_client` may be null. `client` outlives the calls of this object.
-  EncryptedWrite(client::Sender* own_client, const Client& client)
-      : own_client_(own_client), client_(client) {}
+  EncryptedWrite(client::Sender* own_client, const Client& client, std::shared_ptr<StoredPieces> pieces)
+      : own_client_(own_client), client_(client), pieces_(std::move(pieces)) {}
 
   // `batch` is a field of the request. Later filters may change its content.
   void plan(const Payload* batch, Plan plan) { plans_[batch] = std::move(plan); }
@@ -63,8 +67,8 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   struct Batch {
     SoughtBatch sought;
     Uuid topic_id;  // zero if the request has names
-    std::int64_t shown_producer = -1;
-    bool has_limit = false;
+    Buffer plain;
+    bool has_limit = false, is_retry = false;
     std::unique_ptr<BatchCutter> cutter;  // null: it stays whole
     bool is_whole = true;                 // in the current request
     std::int32_t sent = 0;                // records in the current request; 0 after the last one
@@ -74,19 +78,22 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
 
   static Payload next_piece(Batch& batch);
   static Answer* answer_for(const Batch& batch, protocol::ProduceResponse& response);
+  bool doubts_success(const Batch& batch) const;
   bool searches(Batch& batch, const Answer& answer, const Resume& resume);
   // Returns whether another piece follows. Otherwise `answer` becomes that for the whole batch.
   bool advance(Batch& batch, Answer& answer) const;
+  void note_end(const Batch& batch, const Answer& answer) const;
   std::int64_t unknown_offset() const;
   Result<Step, std::string> conclude();
 
   client::Sender* const own_client_;
   const Client& client_;
+  const std::shared_ptr<StoredPieces> pieces_;
   std::map<const Payload*, Plan> plans_;
   std::vector<Batch> batches_;
   std::int16_t version_ = 0;
   std::size_t held_bytes_ = 0;
-  bool is_silent_ = false;
+  bool is_silent_ = false, awaits_replicas_ = false;
   std::atomic<bool> is_searching_ = false;
   Framed<protocol::RequestHeader, protocol::ProduceRequest> request_;  // without topics
   std::optional<Framed<protocol::ResponseHeader, protocol::ProduceResponse>> merged_;

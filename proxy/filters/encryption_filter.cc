@@ -34,12 +34,13 @@ struct Encryption {
 class EncryptionFilter final : public Filter {
  public:
   EncryptionFilter(const FilterSettings& settings, TopicLookup& topics, std::shared_ptr<KeyRing> ring,
-                   const Clock& clock)
+                   std::shared_ptr<StoredPieces> pieces, const Clock& clock)
       : settings_(settings.encryption),
         prefixes_(settings.prefixes()),
         topics_(topics),
         ring_(std::move(ring)),
-        limits_(std::make_shared<SizeLimits>(clock)) {}
+        limits_(std::make_shared<SizeLimits>(clock)),
+        pieces_(std::move(pieces)) {}
 
   bool begin(FilterContext& context) override { return context.api == protocol::ApiKey::kProduce; }
 
@@ -103,14 +104,19 @@ class EncryptionFilter final : public Filter {
         }
         auto& batches = part->second.batches;
         if (batches && *key) {
-          if (is_spent(context, topic, partition["index"].number(), records::BatchView(*batches))) {
-            context.refuse_partition(name, partition,
-                                     {protocol::ErrorCode::kOutOfOrderSequenceNumber,
-                                      "A part of a failed batch is stored. The producer needs a new epoch."});
+          const ByteView plain = payload->contiguous();
+          auto planned = plan_for(topic, part->second, plain);
+          const auto match =
+              planned ? pieces_->compare(topic, partition["index"].number(), records::BatchView(plain))
+                      : StoredPieces::Match::kUnknown;
+          if (match == StoredPieces::Match::kOther) {
+            context.refuse_partition(
+                name, partition,
+                {protocol::ErrorCode::kOutOfOrderSequenceNumber, EncryptedWrite::kSequencesTaken});
             return false;
           }
-          const auto [plan, is_new] =
-              plans.emplace(partition["index"].number(), plan_for(topic, part->second, payload->size()));
+          if (planned) planned->is_retry = match == StoredPieces::Match::kSame;
+          const auto [plan, is_new] = plans.emplace(partition["index"].number(), std::move(planned));
           if (!is_new) plan->second.reset();  // the answers could not be told apart
         }
         if (batches) *payload = Payload::own(std::move(*batches));
@@ -123,7 +129,7 @@ class EncryptionFilter final : public Filter {
         // The producer of the HTTP endpoint splits a refused batch itself.
         if (!plan || !context.client->live || payload == nullptr || payload->empty()) return;
         auto& write = context.notes.get<std::shared_ptr<EncryptedWrite>>();
-        if (!write) write = std::make_shared<EncryptedWrite>(topics_.own_client(), *context.client);
+        if (!write) write = std::make_shared<EncryptedWrite>(topics_.own_client(), *context.client, pieces_);
         write->plan(payload, std::move(*plan));
       });
       return partitions.size() == 0 ? Fate::kLeaves : Fate::kStays;
@@ -131,14 +137,6 @@ class EncryptionFilter final : public Filter {
   }
 
  private:
-  static bool is_spent(const FilterContext& context, const std::string& topic, std::int64_t partition,
-                       const records::BatchView& batch) {
-    const auto* spent = context.client->lasting_notes->find<SpentSequences>();
-    return spent != nullptr &&
-           spent->contains({topic, partition, batch.producer_id(), batch.producer_epoch()},
-                           batch.base_sequence());
-  }
-
   bool find_limits(FilterContext& context, Message& request, const Resume& resume) {
     constexpr std::size_t kMinBytes = 512;  // every topic is expected to take this
     const auto& parts = context.notes.get<Encryption>().parts;
@@ -160,7 +158,7 @@ class EncryptionFilter final : public Filter {
   // Nullopt if the broker's answer needs no attention. A batch that must not or cannot be cut stays whole, so
   // that the broker refuses it.
   std::optional<EncryptedWrite::Plan> plan_for(const std::string& topic, const Encryption::Part& part,
-                                               std::size_t plain_bytes) {
+                                               ByteView plain) {
     const records::BatchView batch(*part.batches);
     // The writers of a schema registry share one id, and rely on the errors about its sequences.
     if (batch.size_in_bytes() != part.batches->size() || batch.producer_id() == records::kRegistryProducerId)
@@ -168,7 +166,7 @@ class EncryptionFilter final : public Filter {
     const auto known = limits_->of(topic);
     const std::size_t limit = known.value_or(SizeLimits::kDefaultBytes);
     const bool has_outgrown =
-        plain_bytes <= limit && std::max(part.sizes.batch, batch.size_in_bytes()) > limit;
+        plain.size() <= limit && std::max(part.sizes.batch, batch.size_in_bytes()) > limit;
     const bool is_cut = has_outgrown && part.sizes.largest_record <= limit;
     if (has_outgrown && !is_cut && batch.size_in_bytes() > limit && warning_.is_due()) {
       encryption_logger.warn("A record for ", topic, " needs ", part.sizes.largest_record,
@@ -177,7 +175,7 @@ class EncryptionFilter final : public Filter {
                              ". Raise that setting, or the broker refuses such records");
     }
     if (!is_cut && !batch.has_producer_id()) return std::nullopt;
-    return EncryptedWrite::Plan{topic, known, is_cut, batch.producer_id()};
+    return EncryptedWrite::Plan{topic, known, is_cut, is_cut ? Buffer(plain.begin(), plain.end()) : Buffer()};
   }
 
   // Empty if the topic's id is unknown or zero.
@@ -214,6 +212,7 @@ class EncryptionFilter final : public Filter {
   TopicLookup& topics_;
   const std::shared_ptr<KeyRing> ring_;
   const std::shared_ptr<SizeLimits> limits_;
+  const std::shared_ptr<StoredPieces> pieces_;
   OnceASecond warning_;
   RecordWork work_{4 << 20};  // what a batch of 1 MB with small records grows to
 };
@@ -221,8 +220,9 @@ class EncryptionFilter final : public Filter {
 }  // namespace
 
 FilterPtr make_encryption_filter(const FilterSettings& settings, TopicLookup& topics,
-                                 std::shared_ptr<KeyRing> ring, const Clock& clock) {
-  return std::make_unique<EncryptionFilter>(settings, topics, std::move(ring), clock);
+                                 std::shared_ptr<KeyRing> ring, std::shared_ptr<StoredPieces> pieces,
+                                 const Clock& clock) {
+  return std::make_unique<EncryptionFilter>(settings, topics, std::move(ring), std::move(pieces), clock);
 }
 
 }  // namespace barnabas::proxy

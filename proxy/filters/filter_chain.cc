@@ -10,6 +10,7 @@
 #include "protocol/messages/response_header.h"
 #include "proxy/encryption/encrypted_write.h"
 #include "proxy/encryption/key_ring.h"
+#include "proxy/encryption/stored_pieces.h"
 #include "proxy/filters/filters.h"
 #include "proxy/frame_layout.h"
 #include "proxy/switch/gate_filter.h"
@@ -83,7 +84,9 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
   if (encrypts) {
     keys_ = std::make_shared<KeyRing>(settings_.encryption.keys_file, clock);
     if (earlier != nullptr) inherit_keys(*earlier);
-    filters_.push_back(make_encryption_filter(settings_, *topics_, keys_, clock));
+    pieces_ =
+        earlier != nullptr && earlier->pieces_ ? earlier->pieces_ : std::make_shared<StoredPieces>(clock);
+    filters_.push_back(make_encryption_filter(settings_, *topics_, keys_, pieces_, clock));
     filters_.push_back(make_decryption_filter(settings_, *topics_, keys_));
     filters_.push_back(make_write_count_filter(settings_, *topics_, writes_));
   }

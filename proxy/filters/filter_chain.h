@@ -21,6 +21,7 @@
 namespace barnabas::proxy {
 
 class KeyRing;
+class StoredPieces;
 
 // What becomes of a message.
 struct Filtered {
@@ -96,6 +97,7 @@ class FilterChain {
   std::vector<std::unique_ptr<Filter>> filters_;
   std::size_t observers_ = 0;  // the first filters; the others are guards
   bool is_configured_ = false;
+  std::shared_ptr<StoredPieces> pieces_;  // null without encryption
 };
 
 }  // namespace barnabas::proxy

@@ -20,6 +20,7 @@
 namespace barnabas::proxy {
 
 class KeyRing;
+class StoredPieces;
 struct Translation;
 
 using FilterPtr = std::unique_ptr<Filter>;
@@ -39,7 +40,8 @@ FilterPtr make_policy_filter(const Policies& policies);
 FilterPtr make_order_filter();
 FilterPtr make_validation_filter(const FilterSettings& settings, TopicLookup& topics);
 FilterPtr make_encryption_filter(const FilterSettings& settings, TopicLookup& topics,
-                                 std::shared_ptr<KeyRing> ring, const Clock& clock);
+                                 std::shared_ptr<KeyRing> ring, std::shared_ptr<StoredPieces> pieces,
+                                 const Clock& clock);
 FilterPtr make_decryption_filter(const FilterSettings& settings, TopicLookup& topics,
                                  std::shared_ptr<KeyRing> ring);
 FilterPtr make_creation_filter(const AccessRules& rules, const Policies& policies, TopicLookup& topics);

@@ -1,6 +1,7 @@
 """Batches that outgrow max.message.bytes when the proxy encrypts them."""
 import gzip
 import json
+import signal
 import struct
 import urllib.request
 
@@ -18,7 +19,7 @@ from harness.waiting import wait
 from harness.wire import Connection
 
 pytestmark = pytest.mark.xdist_group("encryption-size")
-TOO_LARGE, OUT_OF_ORDER, INVALID_RECORD = 10, 45, 87
+NOT_LEADER, TOO_LARGE, OUT_OF_ORDER, INVALID_RECORD = 6, 10, 45, 87
 SMALL = {"max.message.bytes": "2000"}  # 100 short records fit, but need more than five pieces
 
 
@@ -34,8 +35,8 @@ def broker(options, tmp_path_factory):
 def start(broker, tmp_path, stack):
     (tmp_path / "keys").write_text(key_line("shop.1"))
     settings = f"encrypt: key=shop\nencryption_keys: {tmp_path}/keys\n"
-    return lambda folder, more="": stack.enter_context(
-        Guard(tmp_path / folder, broker.address, settings + more))
+    return lambda folder, more="", upstream=broker: stack.enter_context(
+        Guard(tmp_path / folder, upstream.address, settings + more))
 
 
 @pytest.fixture
@@ -52,13 +53,13 @@ def numbers(first, count):
     return [b"%04d" % number for number in range(first, first + count)]
 
 
-def numbered(first, count, producer=-1, without_key=None, epoch=0):
+def numbered(first, count, producer=-1, without_key=None, epoch=0, time=1, key=b"k"):
     """A batch whose values are its sequences. No record has the base timestamp."""
-    rest = struct.pack(">hiqqqhii", 0, count - 1, 1, 2, producer, -1 if producer < 0 else epoch,
-                       -1 if producer < 0 else first, count)
+    rest = struct.pack(">hiqqqhii", 0, count - 1, time, time + 1, producer,
+                       -1 if producer < 0 else epoch, -1 if producer < 0 else first, count)
     for index, value in enumerate(numbers(first, count)):
-        key = b"\1" if index == without_key else b"\2k"
-        record = b"\0\2" + varint(index << 1) + key + b"\x08" + value + b"\0"
+        sized = b"\1" if index == without_key else b"\2" + key
+        record = b"\0\2" + varint(index << 1) + sized + b"\x08" + value + b"\0"
         rest += varint(len(record) << 1) + record
     return struct.pack(">qiibI", 0, len(rest) + 9, -1, 2, crc32c(rest)) + rest
 
@@ -165,13 +166,35 @@ def test_a_refused_piece_names_the_record_and_the_stored_part(proxy, client, nam
 
 
 @pytest.mark.quick
-def test_other_records_are_not_taken_for_the_pieces_of_a_failed_batch(proxy, client, name):
+def test_other_records_are_not_taken_for_the_pieces_of_a_failed_batch(start, proxy, client, name):
     create(client, name, configs={**SMALL, "cleanup.policy": "compact"})
     producer = new_producer(client)
-    batches = numbered(0, 100, producer, without_key=30), numbered(0, 100, producer)
-    assert [code for code, _ in produce(client, name, *batches)] == [INVALID_RECORD, OUT_OF_ORDER]
+    assert produce(client, name, numbered(0, 100, producer, without_key=15))[0][0] == INVALID_RECORD
     count = len(stored(proxy, name))
-    assert produce(client, name, numbered(0, 100, producer, epoch=1)) == [(0, count)]
+    proxy.file.write_text(proxy.file.read_text() + "    access: deny topic=other\n")
+    proxy.process.send_signal(signal.SIGHUP)
+    wait("the reload", lambda: "cluster default: changed" in proxy.log())
+    with Connection(proxy.address) as again, Connection(start("second").address) as elsewhere:
+        for size in (count, 100):
+            assert produce(again, name, numbered(0, size, producer, key=b"x")) == [(OUT_OF_ORDER, -1)]
+        assert produce(elsewhere, name, numbered(0, 100, producer, time=5, key=b"x")) == [(OUT_OF_ORDER, -1)]
+        assert produce(again, name, numbered(0, 100, producer, time=5)) == [(0, 0)]  # the same records
+        assert produce(again, name, numbered(0, 100, producer, epoch=1, key=b"x")) == [(0, 100)]
+    assert stored(proxy, name) == numbers(0, 100) * 2
+
+
+@pytest.mark.quick
+def test_a_retry_without_idempotence_skips_the_stored_pieces_once(broker, start, name, tmp_path, stack):
+    faults = "faults: [Produce delay=1 count=2, Produce refuse=NOT_LEADER_OR_FOLLOWER count=1]"
+    proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
+    with Connection(proxy.address) as before, Connection(proxy.address) as after:
+        create(before, name, configs=SMALL)
+        assert produce(before, name, numbered(0, 100)) == [(NOT_LEADER, -1)]
+        count = len(stored(proxy, name))
+        batches = numbered(0, 100, time=5), numbered(0, 110), numbered(0, 100)
+        assert produce(after, name, *batches) == [(0, count), (0, -2**31), (0, 210)]
+    whole = numbers(0, 100)
+    assert stored(proxy, name) == whole[:count] + whole + numbers(count, 110 - count) + whole
 
 
 @pytest.mark.parametrize("codec", ["producer", "uncompressed"])
