@@ -60,7 +60,8 @@ void EncryptedWrite::begin(Message& request) {
       batch.sent = whole.count();
       if (!plan.is_cut) return;
       held_bytes_ += payload->size() + batch.plain.size();
-      batch.cutter = std::make_unique<BatchCutter>(*payload, plan.limit.value_or(SizeLimits::kDefaultBytes));
+      batch.cutter = std::make_unique<BatchCutter>(
+          *payload, plan.limit.value_or(SizeLimits::assumed_for(batch.plain.size())));
       batch.stored =
           pieces_->take(batch.sought.topic, batch.sought.partition, records::BatchView(batch.plain));
       if (batch.stored.count > 0 || (plan.limit && payload->size() > *plan.limit))

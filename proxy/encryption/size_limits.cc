@@ -34,16 +34,18 @@ bool SizeLimits::find(client::Sender& sender, const std::map<std::string, std::s
     if (const auto found = limits_.find(topic); found != limits_.end()) {
       Limit& limit = found->second;
       if (!limit.bytes && !std::exchange(limit.has_warned, true))
-        size_limits_logger.warn("The proxy cannot read max.message.bytes of ", topic, " and assumes ",
-                                kDefaultBytes,
+        size_limits_logger.warn("The proxy cannot read max.message.bytes of ", topic,
+                                " and assumes at least ", kDefaultBytes,
                                 ". Give the user of upstream_security DescribeConfigs and Read on the topic");
       const bool is_outdated = limit.bytes && bytes > std::min(*limit.bytes, kSmallBytes) &&
                                now_ms - limit.answered_ms > 2 * kRenewalMs;
       if (!is_outdated && now_ms - limit.asked_ms < kRenewalMs) continue;
       limit.asked_ms = now_ms;
       waits |= is_outdated;
-    } else {
+    } else if (has_answered_.value_or(true)) {
       waits = true;
+    } else {
+      limits_[topic].asked_ms = now_ms;
     }
     auto& resource = request.resources.emplace_back();
     resource.resource_type = kTopicResource;
@@ -56,6 +58,7 @@ bool SizeLimits::find(client::Sender& sender, const std::map<std::string, std::s
                         const Result<protocol::DescribeConfigsResponse, client::Error>& response) {
     {
       const MutexLock lock(mutex_);
+      has_answered_ = response.has_value() || has_answered_.value_or(false);
       if (limits_.size() > kMaxTopics) limits_.clear();
       for (const auto& topic : asked) {
         Limit& limit = limits_[topic.resource_name];

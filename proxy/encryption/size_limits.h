@@ -1,6 +1,7 @@
 // The max.message.bytes of the upstream's topics.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -20,6 +21,8 @@ class SizeLimits : public std::enable_shared_from_this<SizeLimits> {
 
   explicit SizeLimits(const Clock& clock) : clock_(clock) {}
 
+  // Without an answer: the topic is expected to take the batch that a client sends.
+  static std::size_t assumed_for(std::size_t plain_bytes) { return std::max(kDefaultBytes, plain_bytes); }
   // Nullopt if the upstream has not said.
   std::optional<std::size_t> of(const std::string& topic) const;
   // Renews the limits that are old. `batches` has the size of the largest batch for each topic. Returns as
@@ -37,6 +40,8 @@ class SizeLimits : public std::enable_shared_from_this<SizeLimits> {
   const Clock& clock_;
   mutable Mutex mutex_;
   std::map<std::string, Limit> limits_ GUARDED_BY(mutex_);
+  // False while all lookups have failed, as when the proxy has no login of its own.
+  std::optional<bool> has_answered_ GUARDED_BY(mutex_);
 };
 
 }  // namespace barnabas::proxy

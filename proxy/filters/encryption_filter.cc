@@ -164,11 +164,12 @@ class EncryptionFilter final : public Filter {
     if (batch.size_in_bytes() != part.batches->size() || batch.producer_id() == records::kRegistryProducerId)
       return std::nullopt;
     const auto known = limits_->of(topic);
-    const std::size_t limit = known.value_or(SizeLimits::kDefaultBytes);
+    const std::size_t limit = known.value_or(SizeLimits::assumed_for(plain.size()));
     const bool has_outgrown =
         plain.size() <= limit && std::max(part.sizes.batch, batch.size_in_bytes()) > limit;
     const bool is_cut = has_outgrown && part.sizes.largest_record <= limit;
-    if (has_outgrown && !is_cut && batch.size_in_bytes() > limit && warning_.is_due()) {
+    if (has_outgrown && !is_cut && (known || limit == SizeLimits::kDefaultBytes) &&
+        batch.size_in_bytes() > limit && warning_.is_due()) {
       encryption_logger.warn("A record for ", topic, " needs ", part.sizes.largest_record,
                              " bytes after its encryption, but max.message.bytes is ",
                              known ? "" : "probably ", limit,

@@ -3,6 +3,7 @@ import gzip
 import json
 import signal
 import struct
+import time
 import urllib.request
 
 import pytest
@@ -15,8 +16,9 @@ from harness.codec import frame, parse, varint
 from harness.layouts import AUTHORIZER, TOKEN
 from harness.records import batch_of, crc32c
 from harness.rest import cluster_url
+from harness.secured import USERS, Security
 from harness.waiting import wait
-from harness.wire import Connection
+from harness.wire import Connection, User
 
 pytestmark = pytest.mark.xdist_group("encryption-size")
 NOT_LEADER, TOO_LARGE, OUT_OF_ORDER, INVALID_RECORD = 6, 10, 45, 87
@@ -53,9 +55,9 @@ def numbers(first, count):
     return [b"%04d" % number for number in range(first, first + count)]
 
 
-def numbered(first, count, producer=-1, without_key=None, epoch=0, time=1, key=b"k"):
+def numbered(first, count, producer=-1, without_key=None, epoch=0, stamp=1, key=b"k"):
     """A batch whose values are its sequences. No record has the base timestamp."""
-    rest = struct.pack(">hiqqqhii", 0, count - 1, time, time + 1, producer,
+    rest = struct.pack(">hiqqqhii", 0, count - 1, stamp, stamp + 1, producer,
                        -1 if producer < 0 else epoch, -1 if producer < 0 else first, count)
     for index, value in enumerate(numbers(first, count)):
         sized = b"\1" if index == without_key else b"\2" + key
@@ -177,8 +179,8 @@ def test_other_records_are_not_taken_for_the_pieces_of_a_failed_batch(start, pro
     with Connection(proxy.address) as again, Connection(start("second").address) as elsewhere:
         for size in (count, 100):
             assert produce(again, name, numbered(0, size, producer, key=b"x")) == [(OUT_OF_ORDER, -1)]
-        assert produce(elsewhere, name, numbered(0, 100, producer, time=5, key=b"x")) == [(OUT_OF_ORDER, -1)]
-        assert produce(again, name, numbered(0, 100, producer, time=5)) == [(0, 0)]  # the same records
+        assert produce(elsewhere, name, numbered(0, 100, producer, stamp=5, key=b"x")) == [(OUT_OF_ORDER, -1)]
+        assert produce(again, name, numbered(0, 100, producer, stamp=5)) == [(0, 0)]  # the same records
         assert produce(again, name, numbered(0, 100, producer, epoch=1, key=b"x")) == [(0, 100)]
     assert stored(proxy, name) == numbers(0, 100) * 2
 
@@ -191,7 +193,7 @@ def test_a_retry_without_idempotence_skips_the_stored_pieces_once(broker, start,
         create(before, name, configs=SMALL)
         assert produce(before, name, numbered(0, 100)) == [(NOT_LEADER, -1)]
         count = len(stored(proxy, name))
-        batches = numbered(0, 100, time=5), numbered(0, 110), numbered(0, 100)
+        batches = numbered(0, 100, stamp=5), numbered(0, 110), numbered(0, 100)
         assert produce(after, name, *batches) == [(0, count), (0, -2**31), (0, 210)]
     whole = numbers(0, 100)
     assert stored(proxy, name) == whole[:count] + whole + numbers(count, 110 - count) + whole
@@ -229,6 +231,28 @@ def test_a_proxy_that_may_only_write(name, tmp_path, stack):
         # The broker still remembers the second piece, and then neither.
         assert produce(client, name, full, later[4], full) == [(0, -2**31), (0, 9004), (OUT_OF_ORDER, -1)]
         wait("the right is named", lambda: "DescribeConfigs" in guard.log())
+
+
+def test_a_proxy_without_a_login_of_its_own(start, tmp_path, stack):
+    upstream = broker_kind(False)(tmp_path / "broker", {"message.max.bytes": 2_000_000})
+    Security(tmp_path, "SASL_PLAINTEXT").secure(upstream)
+    proxy = start("first", upstream=stack.enter_context(upstream))
+    with User(proxy.address, "alice", USERS["alice"]) as client:
+        seconds = []
+        for topic in "abcdef":
+            create(client, topic)
+            began = time.monotonic()
+            assert produce(client, topic, numbered(0, 100)) == [(0, 0)]
+            seconds.append(time.monotonic() - began)
+        assert min(seconds[3:]) < 0.4  # by then, a failed lookup takes about a second
+    producer, failures = Producer({
+        "bootstrap.servers": proxy.address, "security.protocol": "SASL_PLAINTEXT", "sasl.mechanisms": "PLAIN",
+        "sasl.username": "alice", "sasl.password": USERS["alice"], "linger.ms": 500,
+        "batch.size": 1_900_000, "message.max.bytes": 1_900_000}), []
+    for _ in range(4000):
+        producer.produce("a", bytes(1000), on_delivery=lambda error, _: failures.append(error))
+    producer.flush(60)
+    assert failures == [None] * 4000
 
 
 def test_the_second_cluster_gets_all_pieces(start, name, tmp_path):
