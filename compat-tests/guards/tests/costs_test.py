@@ -16,7 +16,6 @@ from harness.rest import call, cluster_url
 from harness.wire import Connection
 from security.guarded_broker import memory_mib
 
-pytestmark = pytest.mark.quick
 TOO_LARGE, INVALID_RECORD = 10, 87
 MIB = 1 << 20
 ENCRYPT, VALIDATE = "encrypt: key=shop", "validate: value=json"
@@ -74,12 +73,14 @@ def start(tmp_path, stack):
 
 
 @pytest.mark.parametrize("rules", [ENCRYPT, VALIDATE])
+@pytest.mark.quick
 def test_a_long_request_leaves_the_io_thread(rules, start):
     proxy, client = start(rules)
     assert not produce(client, packed(text(1000), 28_000, bytes(1000)))
     assert io_share(proxy) < 0.5
 
 
+@pytest.mark.quick
 def test_a_long_response_leaves_the_io_thread(start):
     assert not produce(start(ENCRYPT, "writer")[1], packed(b"secret", 6000, bytes(10_000)))
     proxy, client = start(ENCRYPT)
@@ -88,6 +89,7 @@ def test_a_long_response_leaves_the_io_thread(start):
     assert io_share(proxy) < 0.5
 
 
+@pytest.mark.quick
 def test_another_client_passes_many_short_requests(start):
     proxy, client = start(VALIDATE)
     request = frame("Produce", 9, writing("orders", packed(b"[" + b"1," * 100_000 + b"1]")))
@@ -104,6 +106,7 @@ def test_another_client_passes_many_short_requests(start):
     assert waited < (time.monotonic() - began) / 2
 
 
+@pytest.mark.quick
 def test_a_value_has_a_limit_that_stored_records_do_not_have(start):
     proxy, client = start(ENCRYPT)
     large, before = packed(bytes(60 * MIB)), memory_mib(proxy, "VmHWM")
@@ -114,6 +117,7 @@ def test_a_value_has_a_limit_that_stored_records_do_not_have(start):
         assert fetch(client, "orders") == fetch(direct, "orders")
 
 
+@pytest.mark.quick
 def test_large_values_pass_all_filters_also_over_http(start):
     proxy, client = start(f"{ENCRYPT}\n{VALIDATE}\nname_prefix: red.")
     create(client, "orders")
@@ -125,11 +129,13 @@ def test_large_values_pass_all_filters_also_over_http(start):
     assert "yyyy" in str(call("GET", f"{proxy.http}/barnabas/v1/topics/orders/records?partition=0&offset=1"))
 
 
+@pytest.mark.quick
 def test_validation_counts_all_batches_of_a_request(start):
     _, client = start(VALIDATE)
     assert produce(client, *[packed(b"1", 30, bytes(MIB))] * 8) == [INVALID_RECORD] * 4
 
 
+@pytest.mark.quick
 def test_validation_counts_the_values_before_it_parses(start):
     proxy, client = start(VALIDATE)
     before = memory_mib(proxy, "VmHWM")
@@ -139,6 +145,7 @@ def test_validation_counts_the_values_before_it_parses(start):
     assert not produce(client, packed(b"1e999"), packed(rb'"\ud83d"'))
 
 
+@pytest.mark.quick
 def test_the_partitions_of_an_old_request_share_one_limit(start):
     _, client = start(ENCRYPT)
     messages = message(1, gzip.compress(message(0, bytes(MIB)) * 17, 4))

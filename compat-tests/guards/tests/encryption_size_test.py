@@ -1,5 +1,6 @@
 """Batches that outgrow max.message.bytes when the proxy encrypts them."""
 import gzip
+import itertools
 import json
 import signal
 import struct
@@ -89,10 +90,13 @@ def stored(proxy, topic):
     return [one.value() for one in read(proxy.address, topic)]
 
 
-@pytest.mark.parametrize("settings", [
-    pytest.param({}, marks=pytest.mark.quick), {"acks": 0}, {"acks": 1}, {"compression.type": "lz4"},
-    {"enable.idempotence": True, "compression.type": "zstd"}, {"transactional.id": "size"}], ids=str)
-@pytest.mark.parametrize("size", [20, 1000])
+PRODUCERS = [{"acks": 0}, {"acks": 1}, {"compression.type": "lz4"},
+             {"enable.idempotence": True, "compression.type": "zstd"}, {"transactional.id": "size"}]
+
+
+@pytest.mark.parametrize(("size", "settings"), [
+    pytest.param(1000, {}, marks=pytest.mark.quick), (20, {}), *itertools.product((20, 1000), PRODUCERS)],
+    ids=str)
 def test_full_batches_are_stored_once_and_in_order(proxy, client, name, settings, size):
     create(client, name)
     values, reports = [b"%0*d" % (size, number) for number in range(20_000)], []
@@ -111,8 +115,7 @@ def test_full_batches_are_stored_once_and_in_order(proxy, client, name, settings
     wait("all are stored", lambda: stored(proxy, name) == values)
 
 
-@pytest.mark.quick
-@pytest.mark.parametrize("more", ["", "name_prefix: red."])
+@pytest.mark.parametrize("more", ["", pytest.param("name_prefix: red.", marks=pytest.mark.quick)])
 def test_another_proxy_recognizes_repeated_batches(start, name, more):
     first, second = start("first", more), start("second", more)
     with Connection(first.address) as before, Connection(second.address) as after:
