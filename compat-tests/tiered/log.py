@@ -200,11 +200,12 @@ class Log:
         return sorted(int(Path(key).name[:20]) for key in keys if key.endswith(".log"))
 
     def offloaded(self) -> Self:
-        """Waits until no running node has a segment that ends before the leader's active one."""
+        """Waits until no running replica has a segment that ends before the leader's active one."""
         def is_done() -> bool:
             active = max(self.local(self.leader()), default=0)
+            replicas = self.state()["ReplicaNodes"]
             return all(sum(base <= active for base in self.local(node)) == 1
-                       for node in self.service.brokers if node.runs())
+                       for at, node in enumerate(self.service.brokers, 1) if at in replicas and node.runs())
         eventually("the closed segments leave the disks", is_done)
         return self
 
