@@ -65,35 +65,6 @@ bool is_own_past(const broker::BackupDefinitions& all, const RestoreChoice& choi
   });
 }
 
-// Zero for none.
-Uuid choose_backup(storage::ObjectStore& store, const FoundBackups& backups, const RestoreChoice& choice) {
-  std::vector<Uuid> fitting;
-  std::string list;
-  for (const auto& [id, backup] : backups) {
-    const broker::BackupDefinitions& all = backup.definitions;
-    if (!choice.cluster && is_own_past(all, choice)) return {};
-    const auto is_wanted = [&choice](const auto& entry) {
-      return choice.topics.empty() || choice.topics.contains(entry.first);
-    };
-    if (std::ranges::none_of(all.topics, is_wanted)) continue;
-    list += "\n  " + backup_in_words(id, all);
-    if (choice.cluster == id.to_string()) return id;
-    const auto successor = backups.find(storage::owner_of(store, id).value_or(std::nullopt).value_or(Uuid()));
-    if (successor != backups.end() && backup.restored_into.contains(successor->first.to_string()) &&
-        successor->second.definitions.written_ms > all.written_ms)
-      tools::print_line("Leaving out the backup ", id, ", which was restored into the cluster of ",
-                        successor->first, '.');
-    else if (choice.cluster.value_or(all.cluster_id) == all.cluster_id)
-      fitting.push_back(id);
-  }
-  if (fitting.size() > 1)
-    throw restore_failure("The store has the backups of several clusters. Choose one with --cluster:" + list);
-  if (fitting.empty() && choice.cluster)
-    throw restore_failure(
-        concat("The store has no backup ", *choice.cluster, " with topics to restore.", list));
-  return fitting.empty() ? Uuid() : fitting.front();
-}
-
 void plan_commits(storage::ObjectStore& store, RestorePlan& plan) {
   const auto entry = plan.definitions.topics.extract("__consumer_offsets");
   if (entry.empty()) return;
@@ -110,6 +81,92 @@ void plan_commits(storage::ObjectStore& store, RestorePlan& plan) {
     if (!one) plan.problems.push_back("The commits of some groups are not restored. " + one.error().message);
     if (one && *one) plan.commits.merge(**one);
   }
+}
+
+bool lacks_records(storage::ObjectStore& store, const RestorePlan& old, const RestorePlan& next,
+                   const storage::RemotePartition& name) {
+  const auto read = [&](const RestorePlan& plan) {
+    return storage::read_backup<storage::BackedUpLog>(store, storage::backup_folder(plan.cluster, name));
+  };
+  const auto now = read(next).value_or(std::nullopt);
+  if (now && now->reached == 0) return false;
+  const auto before = read(old);
+  return !before || (*before && !(*before)->pieces.empty() && (!now || now->end() < (*before)->end()));
+}
+
+// A cluster may be lost before it has uploaded what a restore gave it. Returns an example, or nothing.
+std::string lack_of_successor(storage::ObjectStore& store, RestorePlan old, RestorePlan next) {
+  plan_commits(store, old);
+  plan_commits(store, next);
+  std::set<Uuid> shared;
+  std::vector<storage::RemotePartition> names;
+  for (const auto& [name, topic] : old.definitions.topics) {
+    const auto now = next.definitions.topics.find(name);
+    if (now == next.definitions.topics.end() || now->second.id != topic.id) continue;
+    if (now->second.configs.contains(controller::kRestoredTopic)) return "the end of that restore";
+    shared.insert(topic.id);
+    for (std::int32_t i = 0; i < std::min(topic.partitions, storage::kMaxStoredPartitions); ++i)
+      names.push_back({topic.id, {name, i}});
+  }
+  if (shared.empty() && !old.definitions.topics.empty()) return "its topics";
+  std::vector<std::string> lacks(names.size());
+  for_each_side_by_side(names.size(), kPlanningThreads, [&](std::size_t i) {
+    if (lacks_records(store, old, next, names[i])) lacks[i] = concat("records of ", names[i].name);
+  });
+  for (const std::string& lack : lacks)
+    if (!lack.empty()) return lack;
+  for (const auto& [group, commits] : old.commits)
+    for (const auto& commit : commits)
+      if (shared.contains(commit.first.first) && !next.commits[group].contains(commit.first))
+        return "commits of group " + group;
+  return !old.definitions.acls.empty() && next.definitions.acls.empty() ? "its ACLs" : "";
+}
+
+// Prints the reason if the backup was restored before.
+bool is_superseded(storage::ObjectStore& store, const FoundBackups& backups, const Uuid& id) {
+  const FoundBackup& backup = backups.at(id);
+  const auto successor = backups.find(storage::owner_of(store, id).value_or(std::nullopt).value_or(Uuid()));
+  if (successor == backups.end() || !backup.restored_into.contains(successor->first.to_string()) ||
+      successor->second.definitions.written_ms <= backup.definitions.written_ms)
+    return false;
+  const auto plan_of = [&backups](const Uuid& cluster) {
+    RestorePlan plan;
+    plan.cluster = cluster;
+    plan.definitions = backups.at(cluster).definitions;
+    return plan;
+  };
+  const std::string lack = lack_of_successor(store, plan_of(id), plan_of(successor->first));
+  if (lack.empty())
+    tools::print_line("Leaving out the backup ", id, ", which was restored into the cluster of ",
+                      successor->first, '.');
+  else
+    tools::print_line("The backup ", id, " was restored into the cluster of ", successor->first,
+                      ", whose newer backup lacks ", lack, '.');
+  return lack.empty();
+}
+
+// Zero for none.
+Uuid choose_backup(storage::ObjectStore& store, const FoundBackups& backups, const RestoreChoice& choice) {
+  std::vector<Uuid> fitting;
+  std::string list;
+  for (const auto& [id, backup] : backups) {
+    const broker::BackupDefinitions& all = backup.definitions;
+    if (!choice.cluster && is_own_past(all, choice)) return {};
+    const auto is_wanted = [&choice](const auto& entry) {
+      return choice.topics.empty() || choice.topics.contains(entry.first);
+    };
+    if (std::ranges::none_of(all.topics, is_wanted)) continue;
+    list += "\n  " + backup_in_words(id, all);
+    if (choice.cluster == id.to_string()) return id;
+    if (choice.cluster.value_or(all.cluster_id) == all.cluster_id && !is_superseded(store, backups, id))
+      fitting.push_back(id);
+  }
+  if (fitting.size() > 1)
+    throw restore_failure("The store has the backups of several clusters. Choose one with --cluster:" + list);
+  if (fitting.empty() && choice.cluster)
+    throw restore_failure(
+        concat("The store has no backup ", *choice.cluster, " with topics to restore.", list));
+  return fitting.empty() ? Uuid() : fitting.front();
 }
 
 // The clusters whose heartbeats name each topic.

@@ -288,6 +288,28 @@ def test_missing_commits_are_reported_and_their_backup_is_not_superseded(start):
     assert "several clusters" in restore(log, "--dry-run", succeeds=False)
 
 
+@pytest.mark.parametrize("refused", [r"\.batches", "definitions", "__consumer_offsets", "nothing"])
+def test_only_a_complete_backup_supersedes_the_restored_one(start, relay, refused):
+    log = start("one", BACKUP).create(UNTIERED).write(4)
+    committed(log, 2)
+    wait_backed_up(log.service)
+    first = log.store.objects("barnabas-backups/")[0].split("/")[1]
+    move(start("one", BACKUP).create(UNTIERED), log)
+    wait_backed_up(log.service)
+    with relay.fault("403", f"PUT.*{refused}") as fault:
+        restore(log)
+        wait_backed_up(log.write(2).service) if refused == "nothing" else fault.wait()
+        move(start(), log)
+    if refused == "nothing":
+        restore(log)
+    else:
+        assert "newer backup lacks" in restore(log, succeeds=False)
+        assert not topics(log)
+        restore(log, "--cluster", first)
+    log.check()
+    assert committed(log) == 2
+
+
 def test_a_topic_that_is_newer_than_the_definitions_returns(start, relay):
     log = start().create()
     wait("the topic is defined", lambda: log.name in restore(log, "--dry-run", succeeds=None))
