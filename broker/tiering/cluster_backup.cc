@@ -16,12 +16,17 @@ constexpr std::int64_t kBackupTrustedMs = std::int64_t{6} * 3'600'000;
 constexpr std::int64_t kBackupWarningMs = 60'000;
 constexpr std::int64_t kOverduePeriods = 6, kMinOverdueMs = 10'000;
 constexpr std::size_t kMaxBackupCuts = 8;
+constexpr std::chrono::seconds kLastBackupTime(5);  // Docker kills after ten
 
 }  // namespace
 
 void ClusterBackup::start() {
   complete_ms_ = parts_.clock.monotonic_ms();
   task_.within({});
+}
+
+void ClusterBackup::finish() {
+  if (interval_ms_ > 0) task_.run_and_wait(kLastBackupTime);
 }
 
 // Half of the interval remains for the uploads.

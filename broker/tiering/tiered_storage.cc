@@ -58,6 +58,7 @@ void TieredStorage::start(std::function<std::int64_t()> broker_epoch,
 }
 
 void TieredStorage::stop() {
+  if (parts_.is_running) backup_.finish();
   parts_.is_running = false;
   metrics_ = {};
   parts_.store.cancel();

@@ -127,6 +127,17 @@ def test_any_store_has_definitions_commits_and_schemas(start):
     assert json.loads(call("GET", f"{url}/schemas/ids/{first}")["schema"]) == avro("account", "amount")
 
 
+def test_a_clean_stop_uploads_the_last_interval(start):
+    log = start("one", {"barnabas.backup.interval.ms": 3_600_000}).create(UNTIERED).write(4)
+    eventually("the cluster has its id", Log(log.service, log.store, "__remote_log_metadata").leader)
+    committed(log, 2)
+    assert log.service.brokers[0].stop() == 0
+    move(start(), log)
+    restore(log, "--force")
+    log.check()
+    assert committed(log) == 2
+
+
 def test_an_idle_cluster_uploads_nothing_and_a_deleted_topic_leaves(start, relay):
     log = start("one", BACKUP).create(UNTIERED).write(4)
     committed(log, 4)
