@@ -56,6 +56,7 @@ def kill_at_every_step(first, relay, work, moment):
     def prepared():
         log = Log(first.service, first.store).create().write(20).offloaded()
         log.wait_in_sync()
+        eventually("the copy is noted in the store", lambda: relay.count(f"GET.*{log.name}.*log-state"))
         time.sleep(0.3)  # for the last requests of that copy
         return log
 
