@@ -1,5 +1,6 @@
 """A broker gets another store than the one with its segments: an empty one, or a copy."""
 import shutil
+from dataclasses import replace
 
 import pytest
 
@@ -130,7 +131,8 @@ def test_a_broker_with_a_store_of_its_own_replaces_no_copy_of_the_others(start, 
     start_all(log.service.brokers)
     elect_preferred_leaders(log.address)
     assert log.leader() is leader
-    wait("the leader misses the copies", lambda: metric(log.service, "barnabas_remote_read_errors") > 8)
+    asked = replace(log.service, endpoints=[log.service.endpoints[log.service.brokers.index(leader)]])
+    wait("the leader misses the copies", lambda: metric(asked, "barnabas_remote_read_errors") > 8)
     assert not [name for name in own.objects(log.name) if name.endswith(".log")]
     assert right.objects(log.name) == before
 
