@@ -86,7 +86,7 @@ constexpr Option kRemoteStorageOptions[] = {
     {"remote.log.reader.max.pending.tasks", kInt, "100", at_least(1), kReadOnly, kAccepted,
      "Maximum number of queued reads from remote storage."},
     {"remote.log.reader.threads", kInt, "10", at_least(1), kClusterWide, kActs,
-     "Threads for each kind of remote read; up to 48 unless it is set. A change needs a restart."},
+     "Threads for each kind of remote read, up to 48 unless it is set; a change needs a restart."},
     {"remote.log.storage.manager.class.name", kString, std::nullopt, non_empty(), kReadOnly, kActs,
      "Not needed; the class of Aiven's plugin stands for the built-in stores."},
     {"remote.log.storage.manager.class.path", kString, std::nullopt, any_value(), kReadOnly, kAccepted,

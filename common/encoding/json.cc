@@ -8,7 +8,7 @@
 #include <spanstream>
 #include <utility>
 
-#include "common/encoding/json_grammar.h"
+#include "common/encoding/json/grammar.h"
 #include "common/encoding/text_encoding.h"
 #include "common/resources/large_work.h"
 #include "common/resources/memory_shares.h"

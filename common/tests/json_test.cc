@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "common/encoding/json_grammar.h"
+#include "common/encoding/json/grammar.h"
 
 namespace barnabas {
 namespace {

@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include "client/registry/record_frame.h"
 
-#include "common/encoding/json_grammar.h"
+#include "common/encoding/json/grammar.h"
 #include "proxy/filters/filters.h"
 #include "proxy/filters/record_work.h"
 #include "proxy/filters/rule_text.h"

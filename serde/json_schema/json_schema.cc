@@ -1,5 +1,5 @@
 // JSON Schema as a Schema.
-#include "common/encoding/json_grammar.h"
+#include "common/encoding/json/grammar.h"
 #include "serde/java_json.h"
 #include "serde/json_schema/documents.h"
 

@@ -21,11 +21,11 @@ TEST(AllOptions, HoldsEveryOptionOfKafka) {
   EXPECT_EQ(count(options, OptionScope::kTopic), 38u);
   EXPECT_EQ(count(options, OptionScope::kGroup), 27u);
   EXPECT_EQ(count(options, OptionScope::kClientMetrics), 3u);
-  // Kafka has 110; here, advertised.listeners and two options for Redpanda can be changed, too.
+  // Kafka has 110; here, advertised.listeners, two options for Redpanda and three of the balancer are added.
   EXPECT_EQ(
       std::ranges::count_if(options.all(OptionScope::kBroker),
                             [](const Option* option) { return option->update != OptionUpdate::kReadOnly; }),
-      113);
+      116);
 }
 
 TEST(AllOptions, HaveDefaultsThatPassTheirOwnChecks) {
