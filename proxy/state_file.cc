@@ -107,6 +107,7 @@ std::optional<SwitchRecord> parse_switch_record(std::string_view text) {
                         .translation = state->translation,
                         .servers = state->servers};
     for (const Json& server : parsed->at("family")) record.family.push_back(address_in(server));
+    for (const Json& one : parsed->at("relatives")) record.relatives.push_back(one.get<std::string>());
     if (record.revision < 1 || record.revision == INT64_MAX) return std::nullopt;
     return record;
   } catch (const Json::exception&) {
@@ -122,6 +123,7 @@ std::string print_switch_record(const SwitchRecord& record) {
   value["held"] = record.is_held;
   value["paused"] = record.pauses_reads;
   value["sealed"] = record.is_sealed;
+  value["relatives"] = record.relatives;
   value["family"] = Json::array();
   for (const Address& server : record.family)
     value["family"].push_back({{"host", server.host}, {"port", server.port}});

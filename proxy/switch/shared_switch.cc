@@ -16,6 +16,8 @@ using protocol::ErrorCode;
 
 const Logger shared_switch_logger("proxy.Switch");
 constexpr std::chrono::milliseconds kLookInterval(250), kDeniedInterval(10'000);
+// A replica that is cut off stays in sync for a broker's session, which is 9 s by default.
+constexpr std::chrono::seconds kLifeOfMark(7);
 
 std::unexpected<client::Error> overtaken() {
   return client::refusal(ErrorCode::kInvalidUpdateVersion, "another instance has made a change meanwhile");
@@ -27,19 +29,25 @@ struct SharedSwitch::Place {
   SwitchTarget target;
   bool is_upstream = false, has_login = false;
   std::optional<client::Cluster> cluster;
-  std::jthread thread;
+  std::jthread thread, renewer;
   std::atomic<bool> refuses_login = false;  // since its last answer
 
-  Mutex turn;                    // for the next three; it is locked before mutex_
+  Mutex turn;                    // for the next four; it is locked before mutex_
   std::optional<SwitchLog> log;  // none: the target's security cannot be read
   Outcome repaired;
   WriteGate::Time next_repair;
+  std::optional<std::int64_t> owed_release;  // of the hold with this revision
 
   // Under mutex_.
   bool was_asked = false;
   std::string objection;  // to a lease
   std::string trouble;
   WriteGate::Time unused_until;  // one lease after it had no topic
+  std::string identity;
+  bool has_topic = false, is_sealed = false, has_foreign_records = false;
+  int news = 0, news_asked = 0, news_read = 0;  // changes of the other places' identities
+  SwitchLog::Mark mark;
+  WriteGate::Time marked, confirmed;
 };
 
 SharedSwitch::SharedSwitch(const ClusterSettings& running, const std::string& key,
@@ -52,7 +60,7 @@ SharedSwitch::SharedSwitch(const ClusterSettings& running, const std::string& ke
     place.is_upstream = target.servers == own_.servers;
     const auto security = read_upstream_security(leading_to(running, target));
     if (!security) {
-      place.objection = security.error();
+      if (place.is_upstream) place.objection = security.error();
       continue;
     }
     place.has_login = static_cast<bool>((*security)->begin_login);
@@ -62,12 +70,11 @@ SharedSwitch::SharedSwitch(const ClusterSettings& running, const std::string& ke
                                                  .connect_timeout = WriteGate::kLease * 2,
                                                  .metadata_timeout = WriteGate::kLease,
                                                  .security = *security});
-    std::vector<Address> others;
-    for (const SwitchTarget& other : running.targets)
-      if (&other != &target) others.insert(others.end(), other.servers.begin(), other.servers.end());
-    place.log.emplace(*place.cluster, key, std::move(others));
+    place.log.emplace(*place.cluster, key);
   }
   for (const auto& place : places_) place->thread = std::jthread([this, &one = *place] { follow(one); });
+  Place& upstream = place_of(own_.servers);
+  upstream.renewer = std::jthread([this, &upstream] { renew(upstream); });
 }
 
 SharedSwitch::~SharedSwitch() {
@@ -83,6 +90,7 @@ void SharedSwitch::stop() {
   for (const auto& place : places_) {
     if (place->cluster) place->cluster->stop();
     place->thread.join();
+    if (place->is_upstream) place->renewer.join();
     const MutexLock turn(place->turn);  // a running change needs the I/O threads for its end
   }
 }
@@ -123,14 +131,50 @@ void SharedSwitch::follow(Place& place) {
   }
 }
 
+// While follow() waits for a slow or silent broker, overlapping questions to several brokers keep the lease.
+void SharedSwitch::renew(Place& upstream) {
+  const auto confirmed = std::make_shared<std::atomic<WriteGate::Time>>();
+  WriteGate::Time asked;
+  for (bool is_late = false;;) {
+    SwitchLog::Mark mark;
+    {
+      ReleasableLock lock(mutex_);
+      const auto pause = is_late ? kLookInterval / 5 : kLookInterval;
+      if (changed_.wait_for(lock, pause, [this]() REQUIRES(mutex_) { return is_stopped_; })) return;
+      const WriteGate::Time now = std::chrono::steady_clock::now();
+      upstream.confirmed = *confirmed;
+      publish();
+      is_late = now > upstream.marked + kLookInterval * 2 && !upstream.mark.brokers.empty() &&
+                !upstream.refuses_login && (!upstream.mark.end || now < upstream.marked + kLifeOfMark);
+      if (!is_late || now < asked + kLookInterval) continue;
+      mark = upstream.mark;
+      asked = now;
+    }
+    upstream.log->confirm(mark, [confirmed, asked] { *confirmed = std::max(confirmed->load(), asked); });
+  }
+}
+
 SharedSwitch::Outcome SharedSwitch::read(Place& place) {
   using Kind = client::Error::Kind;
+  std::vector<SwitchLog::Relative> relatives;
   {
     const MutexLock lock(mutex_);
     if (is_stopped_) return unexpected(client::Error{Kind::kStopped, "the cluster was reloaded or stopped"});
+    // A hold comes before the target has a topic.
+    for (const auto& one : places_)
+      if (one.get() != &place) relatives.push_back({one->target.servers, one->identity, !place.is_upstream});
+    place.news_asked = place.news;
   }
   if (!place.log) return unexpected(client::Error{Kind::kCannotConnect, "its security cannot be read"});
+  place.log->set_relatives(relatives);
   Outcome done = place.log->read();
+  {
+    const MutexLock lock(mutex_);
+    place.has_topic = place.log->has_topic();
+    if (std::exchange(place.identity, place.log->identity()) != place.log->identity())
+      for (const auto& one : places_)
+        if (one.get() != &place) ++one->news;
+  }
   if (done || done.error().kind == Kind::kNotAuthenticated) place.refuses_login = !done;
   if (done) return done;
   // Brokers that demand a login just close the connection.
@@ -148,6 +192,13 @@ SharedSwitch::Outcome SharedSwitch::write(Place& place, SwitchRecord record) {
   for (const auto& one : places_)
     for (const Address& server : one->target.servers)
       if (std::ranges::count(record.family, server) == 0) record.family.push_back(server);
+  if (place.log->last()) record.relatives = place.log->last()->relatives;
+  for (const auto& one : places_) {
+    const MutexLock lock(mutex_);
+    if (one.get() != &place && !one->identity.empty() &&
+        std::ranges::count(record.relatives, one->identity) == 0)
+      record.relatives.push_back(one->identity);
+  }
   return place.log->write(std::move(record));
 }
 
@@ -176,13 +227,52 @@ std::string SharedSwitch::objection_in(const Place& place, RecordStanding standi
                 is_known ? "." : ", which targets lacks.");
 }
 
-// A switch creates the topic in its target before the seal, so targets without one can give the lease, too.
 WriteGate::Time SharedSwitch::lease_end() const {
-  if (!place_of(own_.servers).refuses_login) return lease_end_;
-  WriteGate::Time end = WriteGate::Time::max();
+  const Place& upstream = place_of(own_.servers);
+  // A switch creates the topic in its target before the seal, so targets without one can give the lease, too.
+  WriteGate::Time unused = WriteGate::Time::max();
   for (const auto& one : places_)
-    if (!one->is_upstream) end = std::min(end, one->unused_until);
-  return std::max(end, lease_end_);
+    if (!one->is_upstream) unused = std::min(unused, one->unused_until);
+  // A record that seemed foreign may name a cluster whose id was not known yet.
+  if (upstream.has_foreign_records && upstream.news_read != upstream.news) return unused;
+  // Without any sign of a switch, an instance whose login fails acts alone, as one without a login does.
+  if (upstream.refuses_login && !own_.translation && std::ranges::none_of(places_, &Place::has_topic))
+    return std::chrono::steady_clock::now() + WriteGate::kLease;
+  return std::max({unused, lease_end_, upstream.confirmed + WriteGate::kLease});
+}
+
+void SharedSwitch::publish() {
+  const Place& upstream = place_of(own_.servers);
+  const auto objector =
+      std::ranges::find_if(places_, [](const auto& one) { return !one->objection.empty(); });
+  if (objector != places_.end() || upstream.is_sealed)
+    own_.gate->lease_until({});
+  else if (std::ranges::all_of(places_, &Place::was_asked))
+    own_.gate->lease_until(lease_end());
+  const std::string& now = objector != places_.end() ? (*objector)->objection : upstream.trouble;
+  if (std::exchange(problem_, now).empty() && !now.empty()) shared_switch_logger.warn(name_, ": ", now);
+}
+
+// Writes what the place lacks. Follows a read.
+SharedSwitch::Outcome SharedSwitch::repair(Place& place) {
+  using enum RecordStanding;
+  const std::optional<SwitchRecord>& last = place.log->last();
+  const RecordStanding standing = standing_of(last, own_, place.is_upstream);
+  // A new instance begins at the origin. Targets that were never used get no record.
+  const bool must_know =
+      place.is_upstream ? own_.is_lasting() : own_.translation && (last || place.target.name == kOrigin);
+  const bool owes = place.is_upstream && owes_hold_;
+  if (owes || !last || last->revision != place.owed_release) place.owed_release.reset();
+  if (standing == kBehind ? !must_know : standing != kAgrees || (!owes && !place.owed_release)) return {};
+  if (const auto now = std::chrono::steady_clock::now(); now >= place.next_repair) {
+    SwitchRecord record = own_record(place);
+    record.is_held |= owes;
+    if (place.owed_release) record.is_held = record.pauses_reads = false;
+    place.repaired = write(place, record);
+    if (!place.repaired && is_denial(place.repaired.error())) place.next_repair = now + kDeniedInterval;
+  }
+  if (place.repaired && owes) owes_hold_ = false;
+  return place.repaired;
 }
 
 void SharedSwitch::look(Place& place) {
@@ -193,23 +283,9 @@ void SharedSwitch::look(Place& place) {
   std::optional<std::string> objection;
   bool is_sealed = false;
   if (done) {
+    done = repair(place);
     const std::optional<SwitchRecord>& last = place.log->last();
-    RecordStanding standing = standing_of(last, own_, place.is_upstream);
-    // A new instance begins at the origin. Targets that were never used get no record.
-    const bool must_know =
-        place.is_upstream ? own_.is_lasting() : own_.translation && (last || place.target.name == kOrigin);
-    const bool owes = place.is_upstream && owes_hold_;
-    if ((standing == kBehind && must_know) || (standing == kAgrees && owes)) {
-      if (began >= place.next_repair) {
-        SwitchRecord record = own_record(place);
-        record.is_held |= owes;
-        place.repaired = write(place, record);
-        if (!place.repaired && is_denial(place.repaired.error())) place.next_repair = began + kDeniedInterval;
-      }
-      done = place.repaired;
-      if (done && owes) owes_hold_ = false;
-      standing = standing_of(last, own_, place.is_upstream);
-    }
+    const RecordStanding standing = standing_of(last, own_, place.is_upstream);
     objection = objection_in(place, standing);
     if (place.is_upstream) gate.set_switch_topic(place.log->topic_id());
     if (place.is_upstream && standing == kAgrees) {
@@ -226,9 +302,16 @@ void SharedSwitch::look(Place& place) {
   if (is_stopped_) return;
   place.was_asked = true;
   if (done && !place.log->has_topic()) place.unused_until = began + WriteGate::kLease;
-  if (objection) place.objection = *objection;
+  if (objection) {
+    place.objection = *objection;
+    place.is_sealed = is_sealed;
+    place.has_foreign_records = place.log->has_foreign_records();
+    place.news_read = place.news_asked;
+    place.mark = done && !is_sealed ? place.log->mark() : SwitchLog::Mark();
+    place.marked = began;
+  }
   if (place.is_upstream) {
-    if (done || is_alone) lease_end_ = is_sealed ? WriteGate::Time() : began + WriteGate::kLease;
+    if (done || is_alone) lease_end_ = began + WriteGate::kLease;
     // An instance that cannot read sees no seal, so a slow refusal need not interrupt its clients.
     if (is_alone && !objection) lease_end_ = began + kDeniedInterval;
     place.trouble = is_sealed ? "An instance has begun a switch." : "";
@@ -236,15 +319,7 @@ void SharedSwitch::look(Place& place) {
       place.trouble = concat(is_alone ? "This instance acts alone, because it cannot use " : "Cannot use ",
                              kSwitchTopic, " in ", place.target.name, ": ", done.error(), ".");
   }
-  const auto objector =
-      std::ranges::find_if(places_, [](const auto& one) { return !one->objection.empty(); });
-  if (objector != places_.end() || is_sealed)
-    gate.lease_until({});
-  else if (std::ranges::all_of(places_, &Place::was_asked))
-    gate.lease_until(lease_end());
-  const std::string& now =
-      objector != places_.end() ? (*objector)->objection : place_of(own_.servers).trouble;
-  if (std::exchange(problem_, now).empty() && !now.empty()) shared_switch_logger.warn(name_, ": ", now);
+  publish();
   changed_.notify_all();
 }
 
@@ -261,6 +336,7 @@ SharedSwitch::Outcome SharedSwitch::change(FunctionRef<bool(SwitchRecord&)> edit
   Outcome done = is_same && standing == RecordStanding::kAgrees ? Outcome() : write(place, record);
   if (done) {
     owes_hold_ = false;
+    place.owed_release.reset();
     look(place);
   }
   return done;
@@ -286,7 +362,18 @@ SharedSwitch::Outcome SharedSwitch::release() {
     record.is_held = record.pauses_reads = record.is_sealed = false;
     return true;
   });
-  if (done || is_recorded || !is_denial(done.error())) return done;
+  if (done || is_recorded) return done;
+  if (!is_denial(done.error())) {
+    Place& place = place_of(own_.servers);
+    const MutexLock turn(place.turn);
+    if (!done.error().may_pass() || !place.log) return done;
+    const std::optional<SwitchRecord>& last = place.log->last();
+    const bool is_known = owes_hold_ || (place.log->was_reached() && !place.log->has_topic());
+    if (last ? last->is_sealed : !is_known) return done;
+    if (last) place.owed_release = last->revision;
+    owes_hold_ = false;
+    own_.gate->set_closed(false);  // before the next repair can record it
+  }
   owes_hold_ = false;
   return {};
 }

@@ -41,6 +41,7 @@ class SharedSwitch {
   // A hold that cannot be recorded applies to this instance, and is recorded as soon as possible.
   Outcome hold();
   Outcome pause_reads();
+  // So is a release while the upstream is down, unless another change is recorded first.
   Outcome release();
   // Finds out whether a switch can be recorded in this target.
   Outcome prepare(const SwitchTarget& target);
@@ -60,9 +61,12 @@ class SharedSwitch {
   Outcome read(Place& place);
   Outcome write(Place& place, SwitchRecord record);
   SwitchRecord own_record(const Place& place) const;
+  void renew(Place& upstream);
+  Outcome repair(Place& place);
   void look(Place& place);
   std::string objection_in(const Place& place, RecordStanding standing);
   WriteGate::Time lease_end() const REQUIRES(mutex_);
+  void publish() REQUIRES(mutex_);
   // `edit` returns false if the record does not allow the change.
   Outcome change(FunctionRef<bool(SwitchRecord&)> edit);
 

@@ -37,6 +37,52 @@ SwitchLog::Outcome repeat_for_switch_log(FunctionRef<SwitchLog::Outcome()> step)
 
 }  // namespace
 
+void SwitchLog::set_relatives(const std::vector<Relative>& relatives) {
+  if (std::exchange(relatives_, relatives) != relatives && has_foreign_records_) rewind(start_);
+}
+
+void SwitchLog::rewind(std::int64_t start) {
+  start_ = next_ = start;
+  last_ = newest_ = std::nullopt;
+}
+
+// Whether the record is of this deployment. Adds the addresses of clusters that it names only by their ids.
+bool SwitchLog::claim(SwitchRecord& record) const {
+  bool is_own = false;
+  for (const Relative& one : relatives_) {
+    // The images give all clusters the same id, so an id that two targets have identifies nothing.
+    const std::string cluster = one.identity.substr(0, one.identity.rfind(' ') + 1);
+    const bool needs_topic = one.is_exact || identity_.starts_with(cluster);
+    const auto names_it = [&](const std::string& named) {
+      return needs_topic ? named == one.identity && named != cluster : named.starts_with(cluster);
+    };
+    if (!share_a_server(record.family, one.servers)) {
+      if (std::ranges::none_of(record.relatives, names_it)) continue;
+      record.family.insert(record.family.end(), one.servers.begin(), one.servers.end());
+    }
+    is_own = true;
+  }
+  return is_own;
+}
+
+void SwitchLog::confirm(const Mark& mark, const std::function<void()>& confirmed) const {
+  const client::Requester requester(cluster_, WriteGate::kLease);
+  const auto on_end = [confirmed, end = mark.end](const Result<client::FoundOffsets, client::Error>& found) {
+    if (found && found->at(switch_partition()).value_or(-1) == end) confirmed();
+  };
+  const auto on_topics = [confirmed](const Result<client::ClusterTopics, client::Error>& found) {
+    if (found && !found->topics.empty() && found->topics.front().error == ErrorCode::kUnknownTopicOrPartition)
+      confirmed();
+  };
+  for (const std::int32_t broker : mark.brokers) {
+    if (mark.end)
+      requester.admin().run(client::list_log_ends({{switch_partition(), broker}}), on_end);
+    else
+      requester.at(broker).admin().run(client::find_brokers_and_topics({std::string(kSwitchTopic)}),
+                                       on_topics);
+  }
+}
+
 SwitchLog::Outcome SwitchLog::read() {
   const auto found = client::Requester(cluster_, WriteGate::kLease)
                          .call(client::find_brokers_and_topics({std::string(kSwitchTopic)}));
@@ -47,19 +93,28 @@ SwitchLog::Outcome SwitchLog::read() {
   const bool exists = topic.error != ErrorCode::kUnknownTopicOrPartition;
   if (exists && topic.error != ErrorCode::kNone) return client::refusal(topic.error);
   if (exists && topic.partitions.empty()) return client::refusal(ErrorCode::kLeaderNotAvailable);
-  const std::string identity = exists ? concat(found->cluster.cluster_id, " ", topic.id) : "";
-  if (std::exchange(identity_, identity) != identity) {
-    next_ = 0;
-    last_ = newest_ = std::nullopt;
+  const std::string identity = concat(found->cluster.cluster_id, " ", exists ? concat(topic.id) : "");
+  if (std::exchange(identity_, identity) != identity) rewind(0);
+  if (!exists) {
+    witnesses_.clear();
+    for (const auto& node : found->cluster.nodes)
+      if (witnesses_.size() < 3) witnesses_.push_back(node.id);
+    return {};
   }
-  if (!exists) return {};
   const client::Partition& partition = topic.partitions.front();
   leader_ = {partition.leader, partition.leader_epoch, topic.id};
+  witnesses_ = partition.isr;
+  auto starts = client::Requester(cluster_, WriteGate::kLease)
+                    .start(client::list_offsets({{switch_partition(), partition.leader}}, client::kEarliest));
   const auto end = find_end(partition);
   if (!end) return unexpected(end.error());
-  if (*end < next_) {  // the log has lost records
-    next_ = 0;
-    last_ = newest_ = std::nullopt;
+  if (*end < next_) rewind(0);  // the log has lost records
+  // All readers must forget deleted records to agree on revisions. Only new records need the leader.
+  if (next_ < *end || starts.arrival().wait_for(std::chrono::milliseconds(50)) == std::future_status::ready) {
+    const auto answer = starts.get();
+    const auto start = answer ? answer->at(switch_partition()) : unexpected(answer.error());
+    if (!start && next_ < *end) return unexpected(start.error());
+    if (start && *start != start_) rewind(*start);
   }
   while (next_ < *end)
     if (Outcome fetched = fetch(); !fetched) return fetched;
@@ -96,11 +151,12 @@ SwitchLog::Outcome SwitchLog::fetch() {
   client::Position position{next_};
   const auto take = [this](const client::ReceivedRecord& one) {
     if (!one.record->key || as_text(*one.record->key) != key_) return true;
-    const auto record = parse_switch_record(as_text(one.record->value.value_or(ByteView())));
+    auto record = parse_switch_record(as_text(one.record->value.value_or(ByteView())));
     if (!record || !record->replaces(newest_, identity_)) return record.has_value();
     newest_ = record;
-    if (share_a_server(record->family, other_targets_) &&
-        (!last_ || record->generation() >= last_->generation()))
+    if (!claim(*record))
+      has_foreign_records_ = true;
+    else if (!last_ || record->generation() >= last_->generation())
       last_ = record;
     return true;
   };
@@ -116,7 +172,7 @@ SwitchLog::Outcome SwitchLog::fetch() {
 }
 
 SwitchLog::Outcome SwitchLog::create() {
-  if (next_ > 0) return {};
+  if (next_ > start_) return {};
   const auto replicas = static_cast<std::int32_t>(std::clamp<std::size_t>(brokers_, 1, 3));
   // Compaction would keep the loser of two changes.
   const client::NewTopic topic{.name = std::string(kSwitchTopic),

@@ -23,8 +23,9 @@ struct SwitchRecord {
   bool pauses_reads = false;
   bool is_sealed = false;  // no instance gets a lease
   std::shared_ptr<const Translation> translation = {};
-  std::vector<Address> servers = {};  // of the upstream
-  std::vector<Address> family = {};   // of all targets that the virtual cluster has had
+  std::vector<Address> servers = {};        // of the upstream
+  std::vector<Address> family = {};         // of all targets that the virtual cluster has had
+  std::vector<std::string> relatives = {};  // as `log`, of its other targets
 
   std::int32_t generation() const { return translation ? translation->generation : 0; }
   // A mirror's copy does not count, nor does the second of two changes of the same record.

@@ -8,9 +8,10 @@ from confluent_kafka import Consumer, Producer
 
 from harness import calls
 from harness.broker import Broker, write_properties
-from harness.nodes import new_nodes, start_all
+from harness.nodes import CLUSTER_ID, new_nodes, start_all
 from harness.secured import Security
 from harness.waiting import eventually, throughout, wait
+from proxy.manual import ProxyWithFile
 from proxy.switching import TOPIC, Switch, append, at, read_all
 
 SMALL = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
@@ -158,6 +159,82 @@ def test_deployments_with_one_common_cluster_share_nothing(tmp_path, stack, inst
     assert (end(old), end(new), end(third)) == (0, 1, 0)
 
 
+def test_an_instance_with_other_addresses_obeys(tmp_path, stack, instance, old, new):
+    def other(name):
+        addresses = [one.address.replace("127.0.0.1", "localhost") for one in (old, new)]
+        return stack.enter_context(Switch(tmp_path / name, *addresses))
+
+    first, second = instance(), other("second")
+    first.call("PUT", "hold?on=true")
+    wait("both hold", lambda: second.course()["writes"] == "held", 10)
+    first.follow_recipe()
+    write(second)
+    write(other("third"))
+    assert (end(old), end(new)) == (0, 2)
+
+
+def test_equal_cluster_ids_do_not_join_deployments(tmp_path, stack):
+    same = SMALL | {"barnabas.cluster.id": CLUSTER_ID}
+    old, *targets = [with_orders(stack.enter_context(Broker(tmp_path / name, same))) for name in "abc"]
+    first, other = [stack.enter_context(Switch(one.folder / "proxy", old.address, one.address))
+                    for one in targets]
+    first.follow_recipe()
+    write(other)
+    assert end(old) == 1
+
+
+def test_slow_answers_leave_no_gap(tmp_path, stack, instance, old, new):
+    instance().call("PUT", "hold?on=true")
+    far = ProxyWithFile(tmp_path / "far", old.address)
+    far.write("faults: Metadata delay=1100")
+    proxy = stack.enter_context(Switch(tmp_path / "slow", stack.enter_context(far).address, new.address))
+    wait("it has read the hold", lambda: proxy.course()["writes"] == "held")
+    wait("it has a lease", lambda: proxy.course()["lease"])
+    throughout("it keeps it", lambda: proxy.course()["lease"], 5)
+
+
+def test_deleted_records_are_written_again(instance, old, new):
+    instance().follow_recipe()
+    cut = {"Topics": [{"Name": TOPIC, "Partitions": [{"PartitionIndex": 0, "Offset": -1}]}]}
+    ends = {one: calls.ask(one.address, "DeleteRecords", cut)["Topics"][0]["Partitions"][0]["LowWatermark"]
+            for one in (old, new)}
+    wait("they are back", lambda: all(calls.end_offset(one.address, TOPIC) > ends[one] for one in ends), 10)
+    write(instance())
+    assert (end(old), end(new)) == (0, 1)
+
+
+@pytest.mark.parametrize("is_recorded", [False, True])
+def test_a_release_while_the_upstream_is_down(instance, old, is_recorded):
+    first, second = instance(), instance()
+    if is_recorded:
+        first.call("PUT", "hold?on=true")
+    old.kill()
+    first.call("PUT", "hold?on=true")
+    assert first.call("PUT", "hold?on=false")["writes"] == "open"
+    old.start()
+    write(first)
+    write(second)
+
+
+@pytest.mark.parametrize("was_held", [False, True])
+def test_a_frozen_broker_and_a_dead_target_leave_no_gap(tmp_path, stack, new, was_held):
+    nodes = new_nodes([Broker] * 3, tmp_path, SMALL)
+    start_all(nodes)
+    for node in nodes:
+        stack.callback(node.kill)
+    new.kill()
+    eventually("all have joined", lambda: len(calls.metadata(nodes[0].address)["Brokers"]) == 3)
+    proxy = stack.enter_context(Switch(tmp_path / "proxy", nodes[0].address, new.address))
+    for on in ("true", "false") if was_held else ():
+        proxy.call("PUT", f"hold?on={on}")
+    wait("it has a lease", lambda: proxy.course()["lease"])
+    for node in nodes:
+        node.pause()
+        throughout("it keeps it", lambda: proxy.course()["lease"], 4)
+        node.resume()
+        throughout("it still keeps it", lambda: proxy.course()["lease"], 1)
+
+
 def test_a_topic_that_a_client_has_created_keeps_the_records(instance, old):
     assert calls.create(old.address, TOPIC, [1]) == 0
     eventually("it has a leader", lambda: calls.end_offset(old.address, TOPIC) == 0)
@@ -187,7 +264,9 @@ def test_a_failed_login_has_a_lease_until_a_switch_is_prepared(tmp_path, stack, 
         f"upstream_security: {own}"))
     wait("it says why", lambda: proxy.course()["problem"].startswith("Cannot use"))
     wait("it has a lease", lambda: proxy.course()["lease"])
-    assert calls.create(new.address, TOPIC, [1]) == 0
+    new.stop()
+    throughout("it needs no target", lambda: proxy.course()["lease"], 3)
+    assert calls.create(new.start().address, TOPIC, [1]) == 0
     wait("the lease ends", lambda: not proxy.course()["lease"])
     throughout("it gets no other", lambda: not proxy.course()["lease"], 1)
 
@@ -201,7 +280,7 @@ def test_copied_records_do_not_count(instance, old, new):
 
 @pytest.mark.parametrize("prefix", ["", "__"])
 def test_clients_cannot_reach_the_records(instance, prefix):
-    proxy, name = instance(f"prefix: {prefix}" if prefix else ""), TOPIC.removeprefix(prefix)
+    proxy, name = instance(f"name_prefix: {prefix}" if prefix else ""), TOPIC.removeprefix(prefix)
     assert calls.create(proxy.address, name, [1]) == 29
     for on in ("true", "false"):
         proxy.call("PUT", f"hold?on={on}")
