@@ -278,7 +278,7 @@ def test_copied_records_do_not_count(instance, old, new):
     assert end(new) == 1
 
 
-@pytest.mark.parametrize("prefix", ["", "__"])
+@pytest.mark.parametrize("prefix", ["", "__barnabas-"])
 def test_clients_cannot_reach_the_records(instance, prefix):
     proxy, name = instance(f"name_prefix: {prefix}" if prefix else ""), TOPIC.removeprefix(prefix)
     assert calls.create(proxy.address, name, [1]) == 29
