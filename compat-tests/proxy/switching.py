@@ -110,7 +110,8 @@ def mirror_maker(folder: Path, source: Broker, target: Broker, brokers: int = 1)
     folder.mkdir()
     shown = {"old:9092": source.address, "new-1:9092": target.address,
              "replication.factor=3": f"replication.factor={min(brokers, 3)}"}
-    (folder / "mm2.properties").write_text("".join(examples("Start the mirror", shown, PAGE)))
+    no_scan = "plugin.discovery=service_load\n"  # the scan of all jars takes most of the start
+    (folder / "mm2.properties").write_text(no_scan + "".join(examples("Start the mirror", shown, PAGE)))
     kafka = ROOT / f"build/kafka-{MIRROR_VERSION}"
     words = [*jvm.JAVA, "-Xmx512m", f"-Dlog4j2.configurationFile={kafka}/log4j2.properties", "-cp",
              f"{kafka}/libs/*:{MIRROR_HOME}/*", "org.apache.kafka.connect.mirror.MirrorMaker",

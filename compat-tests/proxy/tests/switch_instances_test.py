@@ -290,11 +290,18 @@ def test_clients_cannot_reach_the_records(instance, prefix):
     assert (name, 0) not in calls.partitions(proxy.address)
 
 
-def test_the_lease_outlives_the_leader_of_the_records(tmp_path, stack, new):
+@pytest.mark.parametrize("replicas", [1, 3])
+def test_the_lease_outlives_the_leader_of_the_records(tmp_path, stack, new, replicas):
     nodes = new_nodes([Broker] * 3, tmp_path, SMALL)
     start_all(nodes)
     for node in nodes:
         stack.callback(node.stop)
+    eventually("all have joined", lambda: len(calls.metadata(nodes[0].address)["Brokers"]) == 3)
+    if replicas == 1:
+        nodes[0].tool(f"topics --create --topic {TOPIC} --replica-assignment 2 "
+                      "--config min.insync.replicas=1")
+    else:
+        new.kill()  # it would give the lease
     proxy = stack.enter_context(Switch(tmp_path / "proxy", nodes[0].address, new.address))
     for on in ("true", "false"):
         proxy.call("PUT", f"hold?on={on}")
