@@ -22,6 +22,7 @@ struct SoughtBatch {
   std::int16_t epoch = -1;
   std::int32_t sequence = -1, count = 0;
   std::int64_t first_timestamp = -1;
+  bool is_retry = false;  // StoredPieces knows its records, so its timestamps may differ
 };
 
 // The first records of a batch, as far as they are in the log.

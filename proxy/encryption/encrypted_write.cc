@@ -52,10 +52,10 @@ void EncryptedWrite::begin(Message& request) {
                       .epoch = whole.producer_epoch(),
                       .sequence = whole.base_sequence(),
                       .count = whole.count(),
-                      .first_timestamp = whole.base_timestamp()};
+                      .first_timestamp = whole.base_timestamp(),
+                      .is_retry = plan.is_retry};
       if (version_ >= kFirstWithIds && name.id != nullptr) batch.topic_id = *name.id;
       batch.plain = std::move(plan.plain);
-      batch.is_retry = plan.is_retry;
       batch.has_limit = plan.limit.has_value();
       batch.sent = whole.count();
       if (!plan.is_cut) return;
@@ -100,7 +100,7 @@ EncryptedWrite::Answer* EncryptedWrite::answer_for(const Batch& batch, protocol:
 // The broker may have taken the first piece for that of a batch which has failed at another instance.
 bool EncryptedWrite::doubts_success(const Batch& batch) const {
   return batch.sought.producer >= 0 && !batch.is_whole && batch.stored.count == 0 && batch.has_limit &&
-         !batch.is_retry &&
+         !batch.sought.is_retry &&
          !client_.lasting_notes->get<SoundStreams>().all.contains(SoundStreams::of(batch.sought));
 }
 
@@ -131,6 +131,14 @@ bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
         protocol::wire(is_taken ? ErrorCode::kOutOfOrderSequenceNumber : ErrorCode::kRequestTimedOut);
     answer.error_message =
         is_taken ? kSequencesTaken : "The proxy cannot find out at present whether the batch is stored.";
+    answer.base_offset = -1;
+    return false;
+  }
+  if (code == ErrorCode::kNone && batch.sought.producer < 0 && stored.count > 0 && answer.base_offset >= 0 &&
+      answer.base_offset < std::max<std::int64_t>(stored.offset, 0) + stored.count) {
+    stored = {};  // so that the retry skips nothing
+    answer.error_code = protocol::wire(ErrorCode::kRequestTimedOut);
+    answer.error_message = "The proxy has split the batch, and the log has lost its first records.";
     answer.base_offset = -1;
     return false;
   }

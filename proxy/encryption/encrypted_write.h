@@ -68,7 +68,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
     SoughtBatch sought;
     Uuid topic_id;  // zero if the request has names
     Buffer plain;
-    bool has_limit = false, is_retry = false;
+    bool has_limit = false;
     std::unique_ptr<BatchCutter> cutter;  // null: it stays whole
     bool is_whole = true;                 // in the current request
     std::int32_t sent = 0;                // records in the current request; 0 after the last one

@@ -22,7 +22,7 @@ from harness.waiting import wait
 from harness.wire import Connection, User
 
 pytestmark = pytest.mark.xdist_group("encryption-size")
-NOT_LEADER, TOO_LARGE, OUT_OF_ORDER, INVALID_RECORD = 6, 10, 45, 87
+NOT_LEADER, TIMED_OUT, TOO_LARGE, OUT_OF_ORDER, INVALID_RECORD = 6, 7, 10, 45, 87
 SMALL = {"max.message.bytes": "2000"}  # 100 short records fit, but need more than five pieces
 
 
@@ -202,6 +202,27 @@ def test_a_retry_without_idempotence_skips_the_stored_pieces_once(broker, start,
     assert stored(proxy, name) == whole[:count] + whole + numbers(count, 110 - count) + whole
 
 
+def test_a_retry_does_not_count_lost_pieces(broker, start, name, tmp_path, stack):
+    faults = "faults: [Produce delay=1 count=2, Produce refuse=NOT_LEADER_OR_FOLLOWER count=1]"
+    proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
+    with Connection(proxy.address) as client:
+        create(client, name, configs=SMALL)
+        assert produce(client, name, numbered(0, 100)) == [(NOT_LEADER, -1)]
+        succeed(client, "DeleteTopics", {"TopicNames": [name], "TimeoutMs": 30_000}, 4)
+        create(client, name, configs=SMALL)
+        assert produce(client, name, numbered(0, 100)) == [(TIMED_OUT, -1)]
+        ((error, offset),) = produce(client, name, numbered(0, 100))
+    assert (error, stored(proxy, name)[offset:]) == (0, numbers(0, 100))
+
+
+def test_a_retry_with_new_timestamps_continues_after_many_pieces(proxy, client, name):
+    create(client, name, configs={**SMALL, "cleanup.policy": "compact"})
+    producer = new_producer(client)
+    assert produce(client, name, numbered(0, 100, producer, without_key=99))[0][0] == INVALID_RECORD
+    assert produce(client, name, numbered(0, 100, producer, stamp=5)) == [(0, 0)]
+    assert stored(proxy, name) == numbers(0, 100)
+
+
 @pytest.mark.parametrize("codec", ["producer", "uncompressed"])
 def test_a_batch_that_fits_with_compression_stays_whole(broker, proxy, client, name, codec):
     create(client, name, configs={"max.message.bytes": "8000", "compression.type": codec})
@@ -259,11 +280,11 @@ def test_a_proxy_without_a_login_of_its_own(start, tmp_path, stack):
 
 
 def test_the_second_cluster_gets_all_pieces(start, name, tmp_path):
-    with broker_kind(False)(tmp_path / "other", {"log.retention.ms": -1}) as other:
-        with Connection(start("first", f"compare_with: {other.address}").address) as client:
-            create(client, name, configs=SMALL)
-            assert produce(client, name, numbered(0, 100)) == [(0, 0)]
-            wait("all are copied", lambda: len(read(other.address, name)) == 100)
+    with (broker_kind(False)(tmp_path / "other", {"log.retention.ms": -1}) as other,
+          Connection(start("first", f"compare_with: {other.address}").address) as client):
+        create(client, name, configs=SMALL)
+        assert produce(client, name, numbered(0, 100)) == [(0, 0)]
+        wait("all are copied", lambda: len(read(other.address, name)) == 100)
 
 
 def test_http(proxy, client, name):
