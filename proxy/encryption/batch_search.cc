@@ -149,9 +149,6 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
       const std::int32_t first = distance_to(one.base_sequence());
       const bool is_stamped = one.timestamp_type() == records::TimestampType::kLogAppendTime;
       has_reached_batch_ |= first <= 0;
-      // Some producers give the sequences of a failed batch to other records.
-      if (first == 0 && !is_stamped && !batch_.is_retry && one.base_timestamp() != batch_.first_timestamp)
-        return done_(unexpected(SearchFailure::kOtherRecords));
       if (first >= 0 && one.last_offset_delta() < batch_.count - first)
         pieces_[first] = {one.last_offset_delta() + 1, one.base_offset(),
                           is_stamped ? one.max_timestamp() : -1};

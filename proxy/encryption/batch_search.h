@@ -21,8 +21,6 @@ struct SoughtBatch {
   std::int64_t producer = -1;
   std::int16_t epoch = -1;
   std::int32_t sequence = -1, count = 0;
-  std::int64_t first_timestamp = -1;
-  bool is_retry = false;  // StoredPieces knows its records, so its timestamps may differ
 };
 
 // The first records of a batch, as far as they are in the log.
@@ -39,7 +37,7 @@ struct StoredRecords {
   }
 };
 
-enum class SearchFailure : std::uint8_t { kNoContact, kTemporary, kLasting, kOtherRecords };
+enum class SearchFailure : std::uint8_t { kNoContact, kTemporary, kLasting };
 using SearchOutcome = Result<StoredRecords, SearchFailure>;
 
 // Counts only replicated records. Calls `done` once, on the sender's thread.

@@ -1,9 +1,10 @@
 #include "proxy/encryption/encrypted_write.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
+#include "common/logging.h"
+#include "common/once_a_second.h"
 #include "proxy/encryption/size_limits.h"
 
 namespace barnabas::proxy {
@@ -11,13 +12,14 @@ namespace {
 
 using protocol::ErrorCode;
 
-// The partitions and producers whose last split batch on a connection has succeeded.
-struct SoundStreams {
-  static auto of(const SoughtBatch& batch) {
-    return std::tuple(batch.topic, batch.partition, batch.producer, batch.epoch);
-  }
-  std::set<std::tuple<std::string, std::int32_t, std::int64_t, std::int16_t>> all;
-};
+void warn_of_whole_batch(const std::string& topic) {
+  static const Logger logger("proxy.Encryption");
+  static OnceASecond warning;
+  if (!warning.is_due()) return;
+  logger.warn("An encrypted batch for ", topic,
+              " is too large, and the proxy cannot safely split the batches of its idempotent or "
+              "transactional producer. Use smaller batches or a larger max.message.bytes");
+}
 
 bool has_failed_partition(const protocol::ProduceResponse& response) {
   bool has_failed = false;
@@ -51,11 +53,10 @@ void EncryptedWrite::begin(Message& request) {
                       .producer = whole.producer_id(),
                       .epoch = whole.producer_epoch(),
                       .sequence = whole.base_sequence(),
-                      .count = whole.count(),
-                      .first_timestamp = whole.base_timestamp(),
-                      .is_retry = plan.is_retry};
+                      .count = whole.count()};
       if (version_ >= kFirstWithIds && name.id != nullptr) batch.topic_id = *name.id;
       batch.plain = std::move(plan.plain);
+      batch.may_split = plan.may_split;
       batch.has_limit = plan.limit.has_value();
       batch.sent = whole.count();
       if (!plan.is_cut) return;
@@ -82,8 +83,6 @@ Payload EncryptedWrite::next_piece(Batch& batch) {
   Buffer piece = batch.cutter->cut(batch.stored.count);
   batch.is_whole = false;
   batch.sent = records::BatchView(piece).count();
-  // The base timestamp of the whole batch need not be that of its first record.
-  if (batch.stored.count == 0) batch.sought.first_timestamp = records::BatchView(piece).base_timestamp();
   return Payload::own(std::move(piece));
 }
 
@@ -97,16 +96,9 @@ EncryptedWrite::Answer* EncryptedWrite::answer_for(const Batch& batch, protocol:
   return nullptr;
 }
 
-// The broker may have taken the first piece for that of a batch which has failed at another instance.
-bool EncryptedWrite::doubts_success(const Batch& batch) const {
-  return batch.sought.producer >= 0 && !batch.is_whole && batch.stored.count == 0 && batch.has_limit &&
-         !batch.sought.is_retry &&
-         !client_.lasting_notes->get<SoundStreams>().all.contains(SoundStreams::of(batch.sought));
-}
-
 bool EncryptedWrite::searches(Batch& batch, const Answer& answer, const Resume& resume) {
-  const bool is_unclear = answer.error_code == protocol::wire(ErrorCode::kOutOfOrderSequenceNumber) ||
-                          (answer.error_code == 0 && doubts_success(batch));
+  const bool is_unclear =
+      batch.may_split && answer.error_code == protocol::wire(ErrorCode::kOutOfOrderSequenceNumber);
   if (!is_unclear || batch.found || own_client_ == nullptr) return false;
   is_searching_ = true;
   search_batch(*own_client_, batch.sought, [self = shared_from_this(), &batch, resume](SearchOutcome found) {
@@ -120,17 +112,18 @@ bool EncryptedWrite::searches(Batch& batch, const Answer& answer, const Resume& 
 bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
   const std::int32_t sent = std::exchange(batch.sent, 0), count = batch.sought.count;
   const ErrorCode code = protocol::error_from_wire(answer.error_code);
+  if (!batch.may_split) {
+    if (code == ErrorCode::kMessageTooLarge) warn_of_whole_batch(batch.sought.topic);
+    return false;
+  }
   StoredRecords& stored = batch.stored;
   if (code == ErrorCode::kMessageTooLarge && batch.cutter && batch.is_whole) return true;
   const SearchOutcome found = batch.found.value_or(unexpected(SearchFailure::kLasting));
   // Without a limit, the proxy's own client may never have worked.
   if (!found && found.error() != SearchFailure::kLasting &&
       (found.error() != SearchFailure::kNoContact || batch.has_limit)) {
-    const bool is_taken = found.error() == SearchFailure::kOtherRecords;
-    answer.error_code =
-        protocol::wire(is_taken ? ErrorCode::kOutOfOrderSequenceNumber : ErrorCode::kRequestTimedOut);
-    answer.error_message =
-        is_taken ? kSequencesTaken : "The proxy cannot find out at present whether the batch is stored.";
+    answer.error_code = protocol::wire(ErrorCode::kRequestTimedOut);
+    answer.error_message = "The proxy cannot find out at present whether the batch is stored.";
     answer.base_offset = -1;
     return false;
   }
@@ -144,7 +137,6 @@ bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
   }
   if (code == ErrorCode::kNone || code == ErrorCode::kDuplicateSequenceNumber) {
     stored.add({sent, answer.base_offset, answer.log_append_time_ms});
-    if (found) batch.found.reset();
   } else if (code == ErrorCode::kOutOfOrderSequenceNumber) {
     if (found && (found->count == count || (batch.cutter && found->count > stored.count))) {
       stored = *found;
@@ -172,21 +164,12 @@ bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
 }
 
 void EncryptedWrite::note_end(const Batch& batch, const Answer& answer) const {
-  constexpr std::size_t kMaxStreams = 10'000;
-  if (batch.is_whole) return;
+  if (batch.is_whole || batch.sought.producer >= 0 || answer.error_code == 0) return;
   const ErrorCode code = protocol::error_from_wire(answer.error_code);
-  const bool is_idempotent = batch.sought.producer >= 0;
-  auto& sound = client_.lasting_notes->get<SoundStreams>().all;
-  if (code == ErrorCode::kNone) {
-    if (sound.size() == kMaxStreams) sound.clear();
-    if (is_idempotent) sound.insert(SoundStreams::of(batch.sought));
-    return;
-  }
-  sound.erase(SoundStreams::of(batch.sought));
   // A retry may skip only pieces that outlast their leader, in a topic that still exists.
   const bool may_skip = awaits_replicas_ && protocol::is_retriable(code) &&
                         code != ErrorCode::kUnknownTopicOrPartition && code != ErrorCode::kUnknownTopicId;
-  if (batch.stored.count > 0 && (is_idempotent ? code != ErrorCode::kOutOfOrderSequenceNumber : may_skip))
+  if (batch.stored.count > 0 && may_skip)
     pieces_->add(batch.sought.topic, batch.sought.partition, records::BatchView(batch.plain), batch.stored);
 }
 

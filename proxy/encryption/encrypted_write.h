@@ -22,15 +22,12 @@ namespace barnabas::proxy {
 // Belongs to the connection's thread. Frames include their length.
 class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
  public:
-  static constexpr const char* kSequencesTaken =
-      "A part of a failed batch is stored. The producer needs a new epoch.";
-
   struct Plan {
     std::string topic;                 // its name in the upstream
     std::optional<std::size_t> limit;  // nullopt: the batch is cut only after the broker has refused it
     bool is_cut = false;
     Buffer plain = {};      // the batch as the client has sent it, if it is cut
-    bool is_retry = false;  // StoredPieces knows its records
+    bool may_split = true;  // false: the client gets the broker's answer as it is
   };
   struct Step {
     enum class Kind : std::uint8_t {
@@ -68,7 +65,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
     SoughtBatch sought;
     Uuid topic_id;  // zero if the request has names
     Buffer plain;
-    bool has_limit = false;
+    bool has_limit = false, may_split = true;
     std::unique_ptr<BatchCutter> cutter;  // null: it stays whole
     bool is_whole = true;                 // in the current request
     std::int32_t sent = 0;                // records in the current request; 0 after the last one
@@ -78,7 +75,6 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
 
   static Payload next_piece(Batch& batch);
   static Answer* answer_for(const Batch& batch, protocol::ProduceResponse& response);
-  bool doubts_success(const Batch& batch) const;
   bool searches(Batch& batch, const Answer& answer, const Resume& resume);
   // Returns whether another piece follows. Otherwise `answer` becomes that for the whole batch.
   bool advance(Batch& batch, Answer& answer) const;

@@ -7,12 +7,11 @@
 namespace barnabas::proxy {
 namespace {
 
-// Timestamps count only without sequences, because KafkaJS renews them for a retry.
 std::vector<std::size_t> hashes_of_records(const records::BatchView& batch, std::int32_t count) {
   std::vector<std::size_t> hashes;
   records::BatchRecords walk(batch);
   for (const records::RecordView* record = nullptr; count-- > 0 && (record = walk.next()) != nullptr;) {
-    std::size_t hash = batch.has_producer_id() ? 0 : static_cast<std::size_t>(walk.timestamp());
+    auto hash = static_cast<std::size_t>(walk.timestamp());
     for (const auto& part : {record->key, record->value, std::optional(record->headers.bytes())})
       hash = hash * 1'000'003 + (part ? std::hash<std::string_view>()(as_text(*part)) : 1);
     hashes.push_back(hash);
@@ -25,13 +24,9 @@ std::vector<std::size_t> hashes_of_records(const records::BatchView& batch, std:
 void StoredPieces::add(const std::string& topic, std::int64_t partition, const records::BatchView& batch,
                        const StoredRecords& stored) {
   constexpr std::size_t kMaxEntries = 10'000, kMaxHashes = 4'000'000;
-  const Stream stream(topic, partition, batch.producer_id(), batch.producer_epoch());
-  Entry entry{batch.base_sequence(), clock_.monotonic_ms(), stored, hashes_of_records(batch, stored.count)};
+  const Stream stream(topic, partition);
+  Entry entry{clock_.monotonic_ms(), stored, hashes_of_records(batch, stored.count)};
   const MutexLock lock(mutex_);
-  if (const auto old = entries_.find(stream); batch.has_producer_id() && old != entries_.end()) {
-    if (old->second.sequence == entry.sequence && old->second.stored.count >= stored.count) return;
-    entries_.erase(old);
-  }
   std::size_t hashes = 0;
   for (const auto& one : entries_) hashes += one.second.hashes.size();
   while (entries_.size() >= kMaxEntries || hashes > kMaxHashes) {
@@ -43,32 +38,11 @@ void StoredPieces::add(const std::string& topic, std::int64_t partition, const r
   entries_.emplace(stream, std::move(entry));
 }
 
-StoredPieces::Match StoredPieces::compare(const std::string& topic, std::int64_t partition,
-                                          const records::BatchView& batch) {
-  constexpr std::int32_t kFarAhead = 1 << 24;
-  if (!batch.has_producer_id()) return Match::kUnknown;
-  std::vector<std::size_t> stored;
-  {
-    const MutexLock lock(mutex_);
-    const auto found = entries_.find({topic, partition, batch.producer_id(), batch.producer_epoch()});
-    if (found == entries_.end()) return Match::kUnknown;
-    const Entry& entry = found->second;
-    const std::int32_t first = sequence_distance(entry.sequence, batch.base_sequence());
-    if (first < 0 || first >= std::ssize(entry.hashes)) {
-      if (first > kFarAhead) entries_.erase(found);  // before the sequences wrap
-      return Match::kUnknown;
-    }
-    stored.assign(entry.hashes.begin() + first, entry.hashes.end());
-  }
-  const auto sent = hashes_of_records(batch, static_cast<std::int32_t>(stored.size()));
-  return std::equal(sent.begin(), sent.end(), stored.begin()) ? Match::kSame : Match::kOther;
-}
-
 StoredRecords StoredPieces::take(const std::string& topic, std::int64_t partition,
                                  const records::BatchView& batch) {
   constexpr std::int64_t kRetryMs = 30'000;
   if (batch.has_producer_id()) return {};
-  const Stream stream(topic, partition, batch.producer_id(), batch.producer_epoch());
+  const Stream stream(topic, partition);
   {
     const MutexLock lock(mutex_);
     for (auto [one, end] = entries_.equal_range(stream); one != end;)

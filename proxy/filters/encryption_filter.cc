@@ -1,4 +1,5 @@
 // Encrypts the values in Produce requests. Records that cannot be encrypted leave the request.
+#include <charconv>
 #include <map>
 #include <set>
 #include <utility>
@@ -30,6 +31,26 @@ struct Encryption {
   std::map<RecordsAt, Part> parts;
   bool has_asked = false, has_encrypted = false, has_limits = false;
 };
+
+// Whether new records may get the epoch and the sequences of a failed batch. The broker would take them for
+// duplicates of its pieces. encryption/README.md says what each client does.
+bool may_reuse_sequences(const Client& client, const records::BatchView& batch) {
+  constexpr std::pair kFirstSafeJava(2, 5);
+  if (batch.is_transactional() || !client.live) return true;
+  const auto names = client.live->names();
+  const std::string &name = names.software_name, &version = names.software_version;
+  if (name == "apache-kafka-java") {
+    std::pair release(0, 0);
+    const char* const end = version.data() + version.size();
+    const char* const dot = std::from_chars(version.data(), end, release.first).ptr;
+    if (dot != end) std::from_chars(dot + 1, end, release.second);
+    // Confluent's builds 5.4 and 5.5 are Kafka 2.4 and 2.5.
+    if (release.first == 5 && version.find("-c") != std::string::npos) release.first = 2;
+    return release < kFirstSafeJava;
+  }
+  return !name.starts_with("confluent-kafka-") && name.find("rdkafka") == std::string::npos &&
+         version.find("rdkafka") == std::string::npos;
+}
 
 class EncryptionFilter final : public Filter {
  public:
@@ -105,17 +126,7 @@ class EncryptionFilter final : public Filter {
         auto& batches = part->second.batches;
         if (batches && *key) {
           const ByteView plain = payload->contiguous();
-          auto planned = plan_for(topic, part->second, plain);
-          const auto match =
-              planned ? pieces_->compare(topic, partition["index"].number(), records::BatchView(plain))
-                      : StoredPieces::Match::kUnknown;
-          if (match == StoredPieces::Match::kOther) {
-            context.refuse_partition(
-                name, partition,
-                {protocol::ErrorCode::kOutOfOrderSequenceNumber, EncryptedWrite::kSequencesTaken});
-            return false;
-          }
-          if (planned) planned->is_retry = match == StoredPieces::Match::kSame;
+          auto planned = plan_for(*context.client, topic, part->second, plain);
           const auto [plan, is_new] = plans.emplace(partition["index"].number(), std::move(planned));
           if (!is_new) plan->second.reset();  // the answers could not be told apart
         }
@@ -157,8 +168,8 @@ class EncryptionFilter final : public Filter {
 
   // Nullopt if the broker's answer needs no attention. A batch that must not or cannot be cut stays whole, so
   // that the broker refuses it.
-  std::optional<EncryptedWrite::Plan> plan_for(const std::string& topic, const Encryption::Part& part,
-                                               ByteView plain) {
+  std::optional<EncryptedWrite::Plan> plan_for(const Client& client, const std::string& topic,
+                                               const Encryption::Part& part, ByteView plain) {
     const records::BatchView batch(*part.batches);
     // The writers of a schema registry share one id, and rely on the errors about its sequences.
     if (batch.size_in_bytes() != part.batches->size() || batch.producer_id() == records::kRegistryProducerId)
@@ -175,6 +186,8 @@ class EncryptionFilter final : public Filter {
                              known ? "" : "probably ", limit,
                              ". Raise that setting, or the broker refuses such records");
     }
+    if (batch.has_producer_id() && may_reuse_sequences(client, batch))
+      return EncryptedWrite::Plan{.topic = topic, .limit = known, .may_split = false};
     if (!is_cut && !batch.has_producer_id()) return std::nullopt;
     return EncryptedWrite::Plan{topic, known, is_cut, is_cut ? Buffer(plain.begin(), plain.end()) : Buffer()};
   }

@@ -2,7 +2,6 @@
 import gzip
 import itertools
 import json
-import signal
 import struct
 import time
 import urllib.request
@@ -47,21 +46,28 @@ def proxy(start):
     return start("first")
 
 
+def named(address, software="librdkafka", version="2.14.0"):
+    client = Connection(address)
+    if software:
+        succeed(client, "ApiVersions", {"ClientSoftwareName": software, "ClientSoftwareVersion": version}, 3)
+    return client
+
+
 @pytest.fixture
 def client(proxy, stack):
-    return stack.enter_context(Connection(proxy.address))
+    return stack.enter_context(named(proxy.address))
 
 
 def numbers(first, count):
     return [b"%04d" % number for number in range(first, first + count)]
 
 
-def numbered(first, count, producer=-1, without_key=None, epoch=0, stamp=1, key=b"k"):
-    """A batch whose values are its sequences. No record has the base timestamp."""
+def numbered(first, count, producer=-1, without_key=None, stamp=1):
+    """A batch whose values are its sequences."""
     rest = struct.pack(">hiqqqhii", 0, count - 1, stamp, stamp + 1, producer,
-                       -1 if producer < 0 else epoch, -1 if producer < 0 else first, count)
+                       -1 if producer < 0 else 0, -1 if producer < 0 else first, count)
     for index, value in enumerate(numbers(first, count)):
-        sized = b"\1" if index == without_key else b"\2" + key
+        sized = b"\1" if index == without_key else b"\2k"
         record = b"\0\2" + varint(index << 1) + sized + b"\x08" + value + b"\0"
         rest += varint(len(record) << 1) + record
     return struct.pack(">qiibI", 0, len(rest) + 9, -1, 2, crc32c(rest)) + rest
@@ -91,7 +97,7 @@ def stored(proxy, topic):
 
 
 PRODUCERS = [{"acks": 0}, {"acks": 1}, {"compression.type": "lz4"},
-             {"enable.idempotence": True, "compression.type": "zstd"}, {"transactional.id": "size"}]
+             {"enable.idempotence": True, "compression.type": "zstd"}]
 
 
 @pytest.mark.parametrize(("size", "settings"), [
@@ -102,14 +108,9 @@ def test_full_batches_are_stored_once_and_in_order(proxy, client, name, settings
     values, reports = [b"%0*d" % (size, number) for number in range(20_000)], []
     producer = Producer({"bootstrap.servers": proxy.address, "linger.ms": 500, **settings})
     producer.list_topics(name, 30)
-    if "transactional.id" in settings:
-        producer.init_transactions(30)
-        producer.begin_transaction()
     for value in values:
         producer.produce(name, value, on_delivery=lambda error, one: reports.append(error or one.offset()))
     assert producer.flush(60) == 0
-    if "transactional.id" in settings:
-        producer.commit_transaction(30)
     if settings.get("acks") != 0:
         assert reports == list(range(len(values)))
     wait("all are stored", lambda: stored(proxy, name) == values)
@@ -118,7 +119,7 @@ def test_full_batches_are_stored_once_and_in_order(proxy, client, name, settings
 @pytest.mark.parametrize("more", ["", pytest.param("name_prefix: red.", marks=pytest.mark.quick)])
 def test_another_proxy_recognizes_repeated_batches(start, name, more):
     first, second = start("first", more), start("second", more)
-    with Connection(first.address) as before, Connection(second.address) as after:
+    with named(first.address) as before, named(second.address) as after:
         create(before, name, configs=SMALL)
         producer = new_producer(before)
         batches = [numbered(*one, producer) for one in ((0, 1), (1, 100), (101, 100), (201, 1))]
@@ -171,21 +172,55 @@ def test_a_refused_piece_names_the_record_and_the_stored_part(proxy, client, nam
 
 
 @pytest.mark.quick
-def test_other_records_are_not_taken_for_the_pieces_of_a_failed_batch(start, proxy, client, name):
+def test_only_known_clients_have_their_sequences_split(proxy, client, name):
+    known = [("apache-kafka-java", "2.5.0"), ("apache-kafka-java", "10.0.0"), ("rust-rdkafka", "1"),
+             ("apache-kafka-java", "5.5.0-ccs"), ("confluent-kafka-go", "1"), ("own", "1-rdkafka-2")]
+    others = [("", ""), ("kgo", "3.0"), ("apache-kafka-java", "2.4.1"), ("apache-kafka-java", "5.4.0-ccs"),
+              ("apache-kafka-java", "unknown")]
+    create(client, name, configs=SMALL)
+    for software in known + others:
+        with named(proxy.address, *software) as one:
+            answers = produce(one, name, numbered(0, 100, new_producer(one)), numbered(0, 100))
+        assert [error for error, _ in answers] == [0 if software in known else TOO_LARGE, 0], software
+    assert stored(proxy, name) == numbers(0, 100) * (2 * len(known) + len(others))
+    wait("the remedy is named", lambda: "smaller batches or a larger max.message.bytes" in proxy.log())
+
+
+def test_the_software_is_known_after_a_login_at_the_proxy(start, name, tmp_path):
+    users = tmp_path / "users"
+    users.write_text("sasl.enabled.mechanisms=PLAIN\nsasl.jaas.config="
+                     'org.apache.kafka.common.security.plain.PlainLoginModule required user_ann="ann";\n')
+    with named(start("first", f"client_security: {users}").address) as client:
+        assert client.logs_in("PLAIN", "\0ann\0ann")
+        create(client, name, configs=SMALL)
+        assert produce(client, name, numbered(0, 100, new_producer(client))) == [(0, 0)]
+
+
+def test_the_batch_of_a_transaction_stays_whole(proxy, client, name):
+    create(client, name, configs=SMALL)
+    producer = Producer({"bootstrap.servers": proxy.address, "transactional.id": name, "linger.ms": 500})
+    errors = []
+    producer.init_transactions(30)
+    producer.begin_transaction()
+    for value in numbers(0, 100):
+        producer.produce(name, value, on_delivery=lambda error, _: errors.append(error and error.code()))
+    producer.flush(30)
+    assert errors == [TOO_LARGE] * 100
+    assert produce(client, name, numbered(0, 1)) == [(0, 0)]
+
+
+def test_a_new_epoch_follows_a_failed_batch(proxy, client, name):
     create(client, name, configs={**SMALL, "cleanup.policy": "compact"})
-    producer = new_producer(client)
-    assert produce(client, name, numbered(0, 100, producer, without_key=15))[0][0] == INVALID_RECORD
-    count = len(stored(proxy, name))
-    proxy.file.write_text(proxy.file.read_text() + "    access: deny topic=other\n")
-    proxy.process.send_signal(signal.SIGHUP)
-    wait("the reload", lambda: "cluster default: changed" in proxy.log())
-    with Connection(proxy.address) as again, Connection(start("second").address) as elsewhere:
-        for size in (count, 100):
-            assert produce(again, name, numbered(0, size, producer, key=b"x")) == [(OUT_OF_ORDER, -1)]
-        assert produce(elsewhere, name, numbered(0, 100, producer, stamp=5, key=b"x")) == [(OUT_OF_ORDER, -1)]
-        assert produce(again, name, numbered(0, 100, producer, stamp=5)) == [(0, 0)]  # the same records
-        assert produce(again, name, numbered(0, 100, producer, epoch=1, key=b"x")) == [(0, 100)]
-    assert stored(proxy, name) == numbers(0, 100) * 2
+    producer = Producer({"bootstrap.servers": proxy.address, "enable.idempotence": True, "linger.ms": 500})
+    errors = []
+    for first in (0, 100):
+        for value in numbers(first, 100):
+            producer.produce(name, value, None if value == b"0030" else value,
+                             on_delivery=lambda error, _: errors.append(bool(error)))
+        producer.flush(30)
+    assert errors == [True] * 100 + [False] * 100
+    values = stored(proxy, name)
+    assert (values[0], values[-100:]) == (b"0000", numbers(100, 100))
 
 
 @pytest.mark.quick
@@ -215,14 +250,6 @@ def test_a_retry_does_not_count_lost_pieces(broker, start, name, tmp_path, stack
     assert (error, stored(proxy, name)[offset:]) == (0, numbers(0, 100))
 
 
-def test_a_retry_with_new_timestamps_continues_after_many_pieces(proxy, client, name):
-    create(client, name, configs={**SMALL, "cleanup.policy": "compact"})
-    producer = new_producer(client)
-    assert produce(client, name, numbered(0, 100, producer, without_key=99))[0][0] == INVALID_RECORD
-    assert produce(client, name, numbered(0, 100, producer, stamp=5)) == [(0, 0)]
-    assert stored(proxy, name) == numbers(0, 100)
-
-
 @pytest.mark.parametrize("codec", ["producer", "uncompressed"])
 def test_a_batch_that_fits_with_compression_stays_whole(broker, proxy, client, name, codec):
     create(client, name, configs={"max.message.bytes": "8000", "compression.type": codec})
@@ -248,7 +275,7 @@ def test_a_proxy_that_may_only_write(name, tmp_path, stack):
     wait("reading is forbidden", lambda: fetch(direct, name)[0][0])
     (tmp_path / "keys").write_text(key_line("shop.1"))
     rules = f"encrypt: key=shop\nencryption_keys: {tmp_path}/keys\n"
-    with Guard(tmp_path / "proxy", upstream.address, rules) as guard, Connection(guard.address) as client:
+    with Guard(tmp_path / "proxy", upstream.address, rules) as guard, named(guard.address) as client:
         producer = new_producer(client)
         full, later = numbered(0, 9000, producer), [numbered(9000 + one, 1, producer) for one in range(5)]
         assert produce(client, name, full, *later[:4]) == [(0, 0)] + [(0, 9000 + one) for one in range(4)]
