@@ -107,7 +107,8 @@ std::optional<SwitchRecord> parse_switch_record(std::string_view text) {
                         .translation = state->translation,
                         .servers = state->servers};
     for (const Json& server : parsed->at("family")) record.family.push_back(address_in(server));
-    for (const Json& one : parsed->at("relatives")) record.relatives.push_back(one.get<std::string>());
+    for (const Json& one : parsed->value("relatives", Json::array()))
+      record.relatives.push_back(one.get<std::string>());
     if (record.revision < 1 || record.revision == INT64_MAX) return std::nullopt;
     return record;
   } catch (const Json::exception&) {

@@ -171,9 +171,11 @@ SharedSwitch::Outcome SharedSwitch::read(Place& place) {
   {
     const MutexLock lock(mutex_);
     place.has_topic = place.log->has_topic();
-    if (std::exchange(place.identity, place.log->identity()) != place.log->identity())
+    if (std::exchange(place.identity, place.log->identity()) != place.log->identity()) {
+      place.mark = {};  // a broker that is cut off would still confirm it
       for (const auto& one : places_)
         if (one.get() != &place) ++one->news;
+    }
   }
   if (done || done.error().kind == Kind::kNotAuthenticated) place.refuses_login = !done;
   if (done) return done;
@@ -229,7 +231,7 @@ std::string SharedSwitch::objection_in(const Place& place, RecordStanding standi
 
 WriteGate::Time SharedSwitch::lease_end() const {
   const Place& upstream = place_of(own_.servers);
-  // A switch creates the topic in its target before the seal, so targets without one can give the lease, too.
+  // A switch creates the topic in the targets before the seal, so targets without one give the lease, too.
   WriteGate::Time unused = WriteGate::Time::max();
   for (const auto& one : places_)
     if (!one->is_upstream) unused = std::min(unused, one->unused_until);
@@ -333,7 +335,9 @@ SharedSwitch::Outcome SharedSwitch::change(FunctionRef<bool(SwitchRecord&)> edit
   if (standing == RecordStanding::kAhead || !edit(record)) return overtaken();
   const bool is_same = record.is_held == before.is_held && record.pauses_reads == before.pauses_reads &&
                        record.is_sealed == before.is_sealed && record.translation == before.translation;
-  Outcome done = is_same && standing == RecordStanding::kAgrees ? Outcome() : write(place, record);
+  // A repeated hold takes a revision, which voids the releases that other instances owe.
+  const bool holds = (record.is_held || record.pauses_reads) && !record.is_sealed;
+  Outcome done = is_same && !holds && standing == RecordStanding::kAgrees ? Outcome() : write(place, record);
   if (done) {
     owes_hold_ = false;
     place.owed_release.reset();
@@ -380,6 +384,13 @@ SharedSwitch::Outcome SharedSwitch::release() {
 
 SharedSwitch::Outcome SharedSwitch::prepare(const SwitchTarget& target) {
   Place& place = place_of(target.servers);
+  // An instance that lacks this target must get no lease from the other ones.
+  for (const auto& other : places_) {
+    if (other->is_upstream || other.get() == &place) continue;
+    if (const MutexLock lock(mutex_); other->identity.empty() || other->has_topic) continue;
+    const MutexLock turn(other->turn);
+    if (read(*other)) (void)other->log->try_writing();
+  }
   const MutexLock turn(place.turn);
   if (Outcome done = read(place); !done) return done;
   if (standing_of(place.log->last(), own_, false) == RecordStanding::kForeign)

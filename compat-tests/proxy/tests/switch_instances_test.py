@@ -216,6 +216,32 @@ def test_a_release_while_the_upstream_is_down(instance, old, is_recorded):
     write(second)
 
 
+def test_a_late_release_does_not_end_a_later_hold(instance, old):
+    first = instance()
+    first.call("PUT", "hold?on=true")
+    old.kill()
+    first.call("PUT", "hold?on=false")
+    first.pause()
+    try:
+        old.start()
+        second = instance()
+        wait("it has read the hold", lambda: second.course()["writes"] == "held")
+        second.call("PUT", "hold?on=true")
+    finally:
+        first.resume()
+    wait("both hold", lambda: first.course()["writes"] == "held", 10)
+
+
+def test_a_spare_target_gives_no_lease_after_a_switch(tmp_path, stack, instance, old, new):
+    third = with_orders(stack.enter_context(Broker(tmp_path / "third", SMALL)))
+    first = stack.enter_context(Switch(tmp_path / "first", old.address,
+                                       f"{third.address}, spare {new.address}"))
+    first.follow_recipe()
+    old.kill()
+    unaware = instance()
+    throughout("it has no lease", lambda: not unaware.course()["lease"], 2)
+
+
 @pytest.mark.parametrize("was_held", [False, True])
 def test_a_frozen_broker_and_a_dead_target_leave_no_gap(tmp_path, stack, new, was_held):
     nodes = new_nodes([Broker] * 3, tmp_path, SMALL)
