@@ -175,6 +175,7 @@ SharedSwitch::Outcome SharedSwitch::read(Place& place) {
       place.mark = {};  // a broker that is cut off would still confirm it
       for (const auto& one : places_)
         if (one.get() != &place) ++one->news;
+      changed_.notify_all();
     }
   }
   if (done || done.error().kind == Kind::kNotAuthenticated) place.refuses_login = !done;
@@ -266,6 +267,20 @@ SharedSwitch::Outcome SharedSwitch::repair(Place& place) {
   const bool owes = place.is_upstream && owes_hold_;
   if (owes || !last || last->revision != place.owed_release) place.owed_release.reset();
   if (standing == kBehind ? !must_know : standing != kAgrees || (!owes && !place.owed_release)) return {};
+  // Without the ids of the other clusters, it would overwrite records that only seem foreign.
+  bool has_news = false;
+  {
+    const auto is_known = [](const auto& one) { return one->was_asked || !one->identity.empty(); };
+    ReleasableLock lock(mutex_);
+    changed_.wait_for(lock, WriteGate::kLease, [&]() REQUIRES(mutex_) {
+      return is_stopped_ || std::ranges::all_of(places_, is_known);
+    });
+    has_news = place.news != place.news_asked;
+  }
+  if (has_news && place.log->has_foreign_records()) {
+    if (Outcome done = read(place); !done) return done;
+    return repair(place);
+  }
   if (const auto now = std::chrono::steady_clock::now(); now >= place.next_repair) {
     SwitchRecord record = own_record(place);
     record.is_held |= owes;
