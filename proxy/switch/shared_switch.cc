@@ -328,7 +328,7 @@ void SharedSwitch::look(Place& place) {
     place.marked = began;
   }
   if (place.is_upstream) {
-    if (done || is_alone) lease_end_ = began + WriteGate::kLease;
+    if ((done || is_alone) && !is_sealed) lease_end_ = began + WriteGate::kLease;
     // An instance that cannot read sees no seal, so a slow refusal need not interrupt its clients.
     if (is_alone && !objection) lease_end_ = began + kDeniedInterval;
     place.trouble = is_sealed ? "An instance has begun a switch." : "";
