@@ -257,6 +257,12 @@ class Proxy(Broker):
         return [self.binary, "proxy", "--bootstrap-server", self.upstream, "--listen", self.address,
                 *self.options]
 
+    def other_address(self) -> str:
+        """For a second cluster. Each cluster claims the 100 ports from its own."""
+        while abs((port := free_ports(1)[0]) - self.port) < 100:
+            pass
+        return f"127.0.0.1:{port}"
+
 
 def broker_kind(peer: bool) -> type[Broker]:
     """Returns the class to start: Apache Kafka if `peer` is true."""

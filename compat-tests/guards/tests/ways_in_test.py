@@ -203,12 +203,12 @@ def test_http_gives_a_stranger_no_more_than_a_rule_for_strangers(plain, tmp_path
 
 
 def test_a_user_of_a_proxy_has_only_the_clusters_that_know_the_password(plain, tmp_path):
-    second = (f"  - name: second\n    bootstrap_servers: {plain.address}\n"
-              f"    listen: 127.0.0.1:{free_ports(1)[0]}\n"
-              f"    client_security: {proxy_users(tmp_path / 'second', 'carol')}\n"
-              f"    tenants: '*=users.{{user}}.'\n")
     first = f"client_security: {proxy_users(tmp_path / 'first', 'ann')}\n"
     proxy = Guard(tmp_path / "proxy", plain.address, first, "admin_authentication: basic")
+    second = (f"  - name: second\n    bootstrap_servers: {plain.address}\n"
+              f"    listen: {proxy.other_address()}\n"
+              f"    client_security: {proxy_users(tmp_path / 'second', 'carol')}\n"
+              f"    tenants: '*=users.{{user}}.'\n")
     proxy.file.write_text(proxy.file.read_text() + second)
     with proxy:
         carol = Caller(proxy.http, login("carol"))

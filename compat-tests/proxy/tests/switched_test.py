@@ -7,7 +7,7 @@ import pytest
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
 from harness import calls, rest
-from harness.broker import Broker, Proxy
+from harness.broker import Broker
 from harness.records import batch_of
 from harness.waiting import eventually, wait
 from proxy.switching import Switch, append, at, read_all
@@ -54,8 +54,7 @@ def reload(proxy):
 
 
 def second_cluster(proxy, broker):
-    address = Proxy(proxy.folder / "second", broker.address).address
-    return f"  - {{name: second, bootstrap_servers: '{broker.address}', listen: '{address}'}}\n"
+    return f"  - {{name: second, bootstrap_servers: '{broker.address}', listen: '{proxy.other_address()}'}}\n"
 
 
 def fetch(proxy, offset):
