@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 
 #include "protocol/error_code.h"
 #include "protocol/messages/describe_producers_request.h"
@@ -23,7 +24,8 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
   BatchSearch(client::Sender& sender, SoughtBatch batch, std::function<void(SearchOutcome)> done)
       : sender_(sender), batch_(std::move(batch)), done_(std::move(done)) {}
 
-  void begin() {
+  void begin(std::optional<std::int64_t> known_offset) {
+    known_offset_ = known_offset;
     protocol::MetadataRequest request;
     request.allow_auto_topic_creation = false;
     request.topics->emplace_back().name = batch_.topic;
@@ -53,6 +55,8 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
   void fail(bool may_pass) {
     done_(unexpected(may_pass ? SearchFailure::kTemporary : SearchFailure::kLasting));
   }
+
+  void fail_as_ended() { done_(unexpected(SearchFailure::kEndedTransaction)); }
 
   // The first of `items`. Null if the search has failed instead.
   template <class Item>
@@ -89,11 +93,14 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
   void take_producers(const protocol::DescribeProducersResponse& response) {
     const auto* partition = partition_in(response.topics);
     if (partition == nullptr) return;
-    const bool may_be_stored = std::ranges::any_of(partition->active_producers, [this](const auto& one) {
+    const auto writer = std::ranges::find_if(partition->active_producers, [this](const auto& one) {
       return one.producer_id == batch_.producer && one.producer_epoch == batch_.epoch &&
              one.last_sequence >= 0 && distance_to(one.last_sequence) >= 0;
     });
-    if (!may_be_stored) return finish();
+    if (writer == partition->active_producers.end()) return known_offset_ ? fail_as_ended() : finish();
+    if (batch_.is_of_transaction) transaction_start_ = writer->current_txn_start_offset;
+    if (transaction_start_ < 0) return fail_as_ended();
+    if (known_offset_) return *known_offset_ < transaction_start_ ? fail_as_ended() : finish();
     ask_offset(-2, &BatchSearch::take_start);
   }
 
@@ -147,6 +154,7 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
       if (one.is_control() || one.producer_id() != batch_.producer || one.producer_epoch() != batch_.epoch)
         continue;
       const std::int32_t first = distance_to(one.base_sequence());
+      if (one.base_offset() < transaction_start_ && first >= -one.last_offset_delta()) return fail_as_ended();
       const bool is_stamped = one.timestamp_type() == records::TimestampType::kLogAppendTime;
       has_reached_batch_ |= first <= 0;
       if (first >= 0 && one.last_offset_delta() < batch_.count - first)
@@ -169,7 +177,8 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
   const SoughtBatch batch_;
   const std::function<void(SearchOutcome)> done_;
   client::Target target_;
-  std::int64_t log_start_ = 0, log_end_ = 0;
+  std::optional<std::int64_t> known_offset_;
+  std::int64_t transaction_start_ = 0, log_start_ = 0, log_end_ = 0;
   std::int64_t from_ = 0, next_ = 0, until_ = 0;  // the window
   std::size_t read_bytes_ = 0;
   bool has_reached_batch_ = false;
@@ -179,7 +188,12 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
 }  // namespace
 
 void search_batch(client::Sender& sender, SoughtBatch batch, std::function<void(SearchOutcome)> done) {
-  std::make_shared<BatchSearch>(sender, std::move(batch), std::move(done))->begin();
+  std::make_shared<BatchSearch>(sender, std::move(batch), std::move(done))->begin(std::nullopt);
+}
+
+void confirm_transaction(client::Sender& sender, SoughtBatch batch, std::int64_t offset,
+                         std::function<void(SearchOutcome)> done) {
+  std::make_shared<BatchSearch>(sender, std::move(batch), std::move(done))->begin(offset);
 }
 
 }  // namespace barnabas::proxy

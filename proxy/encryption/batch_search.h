@@ -21,6 +21,7 @@ struct SoughtBatch {
   std::int64_t producer = -1;
   std::int16_t epoch = -1;
   std::int32_t sequence = -1, count = 0;
+  bool is_of_transaction = false;  // and an earlier one may have had the same epoch
 };
 
 // The first records of a batch, as far as they are in the log.
@@ -37,10 +38,18 @@ struct StoredRecords {
   }
 };
 
-enum class SearchFailure : std::uint8_t { kNoContact, kTemporary, kLasting };
+enum class SearchFailure : std::uint8_t {
+  kNoContact,
+  kTemporary,
+  kLasting,
+  kEndedTransaction  // the records with these sequences do not belong to the open transaction
+};
 using SearchOutcome = Result<StoredRecords, SearchFailure>;
 
 // Counts only replicated records. Calls `done` once, on the sender's thread.
 void search_batch(client::Sender& sender, SoughtBatch batch, std::function<void(SearchOutcome)> done);
+// The same without reading the log: succeeds if the offset lies in the producer's open transaction.
+void confirm_transaction(client::Sender& sender, SoughtBatch batch, std::int64_t offset,
+                         std::function<void(SearchOutcome)> done);
 
 }  // namespace barnabas::proxy

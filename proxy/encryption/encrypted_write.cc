@@ -12,13 +12,19 @@ namespace {
 
 using protocol::ErrorCode;
 
-void warn_of_whole_batch(const std::string& topic) {
+void warn_of_whole_batch(const SoughtBatch& batch) {
   static const Logger logger("proxy.Encryption");
   static OnceASecond warning;
   if (!warning.is_due()) return;
-  logger.warn("An encrypted batch for ", topic,
-              " is too large, and the proxy cannot safely split the batches of its idempotent or "
-              "transactional producer. Use smaller batches or a larger max.message.bytes");
+  logger.warn(
+      "An encrypted batch for ", batch.topic,
+      " is too large, and the proxy cannot safely split the batches of its producer. "
+      "Use smaller batches or a larger max.message.bytes",
+      batch.is_of_transaction ? ", or give the user of upstream_security DescribeConfigs and Read" : "");
+}
+
+bool may_succeed_later(const SearchOutcome& found) {
+  return !found && (found.error() == SearchFailure::kNoContact || found.error() == SearchFailure::kTemporary);
 }
 
 bool has_failed_partition(const protocol::ProduceResponse& response) {
@@ -53,7 +59,8 @@ void EncryptedWrite::begin(Message& request) {
                       .producer = whole.producer_id(),
                       .epoch = whole.producer_epoch(),
                       .sequence = whole.base_sequence(),
-                      .count = whole.count()};
+                      .count = whole.count(),
+                      .is_of_transaction = plan.is_of_transaction};
       if (version_ >= kFirstWithIds && name.id != nullptr) batch.topic_id = *name.id;
       batch.plain = std::move(plan.plain);
       batch.may_split = plan.may_split;
@@ -96,32 +103,51 @@ EncryptedWrite::Answer* EncryptedWrite::answer_for(const Batch& batch, protocol:
   return nullptr;
 }
 
-bool EncryptedWrite::searches(Batch& batch, const Answer& answer, const Resume& resume) {
-  const bool is_unclear =
-      batch.may_split && answer.error_code == protocol::wire(ErrorCode::kOutOfOrderSequenceNumber);
-  if (!is_unclear || batch.found || own_client_ == nullptr) return false;
-  is_searching_ = true;
-  search_batch(*own_client_, batch.sought, [self = shared_from_this(), &batch, resume](SearchOutcome found) {
-    batch.found = found;
-    self->is_searching_ = false;
-    resume();
-  });
-  return true;
+bool EncryptedWrite::searches(protocol::ProduceResponse& response, const Resume& resume) {
+  bool has_begun = false;
+  for (Batch& batch : batches_) {
+    if (batch.sent == 0 || !batch.may_split || batch.found || own_client_ == nullptr) continue;
+    const Answer& answer = *answer_for(batch, response);
+    // A broker gives the time of a duplicate even if the topic has no LogAppendTime.
+    const bool may_be_aborted = batch.sought.is_of_transaction && answer.error_code == 0 &&
+                                batch.stored.count == 0 &&
+                                (!batch.is_whole || answer.log_append_time_ms >= 0);
+    if (!may_be_aborted && answer.error_code != protocol::wire(ErrorCode::kOutOfOrderSequenceNumber))
+      continue;
+    has_begun = true;
+    ++searches_;
+    const auto done = [self = shared_from_this(), &batch, resume](SearchOutcome found) {
+      batch.found = found;
+      if (--self->searches_ == 0) resume();
+    };
+    if (!may_be_aborted) {
+      search_batch(*own_client_, batch.sought, done);
+      break;  // one at a time, because it reads the log
+    }
+    confirm_transaction(*own_client_, batch.sought, answer.base_offset, done);
+  }
+  return has_begun;
 }
 
 bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
   const std::int32_t sent = std::exchange(batch.sent, 0), count = batch.sought.count;
   const ErrorCode code = protocol::error_from_wire(answer.error_code);
   if (!batch.may_split) {
-    if (code == ErrorCode::kMessageTooLarge) warn_of_whole_batch(batch.sought.topic);
+    if (code == ErrorCode::kMessageTooLarge) warn_of_whole_batch(batch.sought);
     return false;
   }
   StoredRecords& stored = batch.stored;
   if (code == ErrorCode::kMessageTooLarge && batch.cutter && batch.is_whole) return true;
+  if (batch.sought.is_of_transaction && batch.found) {
+    if (!*batch.found) {
+      force_new_epoch(answer);
+      return false;
+    }
+    if (code == ErrorCode::kNone) batch.found.reset();
+  }
   const SearchOutcome found = batch.found.value_or(unexpected(SearchFailure::kLasting));
   // Without a limit, the proxy's own client may never have worked.
-  if (!found && found.error() != SearchFailure::kLasting &&
-      (found.error() != SearchFailure::kNoContact || batch.has_limit)) {
+  if (may_succeed_later(found) && (found.error() != SearchFailure::kNoContact || batch.has_limit)) {
     answer.error_code = protocol::wire(ErrorCode::kRequestTimedOut);
     answer.error_message = "The proxy cannot find out at present whether the batch is stored.";
     answer.base_offset = -1;
@@ -173,26 +199,42 @@ void EncryptedWrite::note_end(const Batch& batch, const Answer& answer) const {
     pieces_->add(batch.sought.topic, batch.sought.partition, records::BatchView(batch.plain), batch.stored);
 }
 
+// Each client aborts after its code. The other code would end librdkafka's producer, or make Java retry.
+void EncryptedWrite::force_new_epoch(Answer& answer) const {
+  answer.error_code =
+      protocol::wire(is_java() ? ErrorCode::kOutOfOrderSequenceNumber : ErrorCode::kUnknownProducerId);
+  answer.error_message = "An ended transaction may have used the sequences of this batch. Abort and repeat.";
+  answer.base_offset = -1;
+}
+
+bool EncryptedWrite::is_java() const {
+  return client_.live->names().software_name == "apache-kafka-java";
+}
+
 // Java takes -1 for unknown. librdkafka adds each record's index even to that, so the sums must stay
 // negative.
 std::int64_t EncryptedWrite::unknown_offset() const {
-  return client_.live->names().software_name == "apache-kafka-java" ? -1 : INT32_MIN;
+  return is_java() ? -1 : INT32_MIN;
 }
 
 Result<EncryptedWrite::Step, std::string> EncryptedWrite::take_response(ByteView frame,
                                                                         const Resume& resume) {
-  if (is_searching_) return Step{Step::Kind::kWaits};
+  if (searches_ > 0) return Step{Step::Kind::kWaits};
   auto decoded = decode_frame<protocol::ResponseHeader, protocol::ProduceResponse>(frame, version_);
   if (!decoded) return unexpected(std::move(decoded.error()));
   protocol::ProduceResponse& response = decoded->message;
-  if (held_bytes_ == 0 && !has_failed_partition(response)) return Step();
-  for (Batch& batch : batches_) {
+  const bool has_transaction =
+      std::ranges::any_of(batches_, [](const Batch& one) { return one.sought.is_of_transaction; });
+  if (held_bytes_ == 0 && !has_transaction && !has_failed_partition(response)) return Step();
+  for (const Batch& batch : batches_) {
     if (batch.sent == 0) continue;
-    const Answer* answer = answer_for(batch, response);
-    if (answer == nullptr)
+    if (answer_for(batch, response) == nullptr)
       return unexpected(concat("a Produce response lacks a partition of ", batch.sought.topic));
-    if (searches(batch, *answer, resume)) return Step{Step::Kind::kWaits};
+    // After a time-out, librdkafka would take the success of its next batch for that of this one.
+    if (batch.sought.is_of_transaction && batch.found && may_succeed_later(*batch.found))
+      return unexpected(concat("the leader does not describe the producers of ", batch.sought.topic));
   }
+  if (searches(response, resume)) return Step{Step::Kind::kWaits};
   if (!merged_) merged_ = *decoded;
   protocol::ProduceResponse& merged = merged_->message;
   merged.throttle_time_ms = response.throttle_time_ms;  // the broker has enforced the earlier ones

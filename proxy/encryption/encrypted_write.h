@@ -26,8 +26,9 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
     std::string topic;                 // its name in the upstream
     std::optional<std::size_t> limit;  // nullopt: the batch is cut only after the broker has refused it
     bool is_cut = false;
-    Buffer plain = {};      // the batch as the client has sent it, if it is cut
-    bool may_split = true;  // false: the client gets the broker's answer as it is
+    Buffer plain = {};               // the batch as the client has sent it, if it is cut
+    bool may_split = true;           // false: the client gets the broker's answer as it is
+    bool is_of_transaction = false;  // as in SoughtBatch
   };
   struct Step {
     enum class Kind : std::uint8_t {
@@ -70,16 +71,19 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
     bool is_whole = true;                 // in the current request
     std::int32_t sent = 0;                // records in the current request; 0 after the last one
     StoredRecords stored;
-    std::optional<SearchOutcome> found;  // set by another thread while is_searching_
+    std::optional<SearchOutcome> found;  // set by another thread while searches_ counts it
   };
 
   static Payload next_piece(Batch& batch);
   static Answer* answer_for(const Batch& batch, protocol::ProduceResponse& response);
-  bool searches(Batch& batch, const Answer& answer, const Resume& resume);
+  // Begins the searches that the response calls for, and returns whether there are any.
+  bool searches(protocol::ProduceResponse& response, const Resume& resume);
   // Returns whether another piece follows. Otherwise `answer` becomes that for the whole batch.
   bool advance(Batch& batch, Answer& answer) const;
   void note_end(const Batch& batch, const Answer& answer) const;
+  void force_new_epoch(Answer& answer) const;
   std::int64_t unknown_offset() const;
+  bool is_java() const;
   Result<Step, std::string> conclude();
 
   client::Sender* const own_client_;
@@ -90,7 +94,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   std::int16_t version_ = 0;
   std::size_t held_bytes_ = 0;
   bool is_silent_ = false, awaits_replicas_ = false;
-  std::atomic<bool> is_searching_ = false;
+  std::atomic<int> searches_ = 0;
   Framed<protocol::RequestHeader, protocol::ProduceRequest> request_;  // without topics
   std::optional<Framed<protocol::ResponseHeader, protocol::ProduceResponse>> merged_;
 };

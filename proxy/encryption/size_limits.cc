@@ -1,12 +1,16 @@
 #include "proxy/encryption/size_limits.h"
 
 #include <algorithm>
+#include <atomic>
 #include <cstdlib>
 #include <utility>
+#include <vector>
 
 #include "common/logging.h"
 #include "protocol/messages/describe_configs_request.h"
 #include "protocol/messages/describe_configs_response.h"
+#include "protocol/messages/describe_producers_request.h"
+#include "protocol/messages/describe_producers_response.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -14,6 +18,20 @@ namespace {
 const Logger size_limits_logger("proxy.Encryption");
 
 }  // namespace
+
+struct SizeLimits::Lookup {
+  std::vector<std::string> topics;
+  std::int64_t asked_ms = 0;
+  Result<protocol::DescribeConfigsResponse, client::Error> configs;
+  Result<protocol::DescribeProducersResponse, client::Error> producers;
+  std::atomic<int> missing = 2;  // of these answers
+};
+
+bool SizeLimits::shows_producers(const std::string& topic) const {
+  const MutexLock lock(mutex_);
+  const auto found = limits_.find(topic);
+  return found != limits_.end() && found->second.shows_producers;
+}
 
 std::optional<std::size_t> SizeLimits::of(const std::string& topic) const {
   const MutexLock lock(mutex_);
@@ -24,7 +42,8 @@ std::optional<std::size_t> SizeLimits::of(const std::string& topic) const {
 bool SizeLimits::find(client::Sender& sender, const std::map<std::string, std::size_t>& batches,
                       FilterContext& context, const Resume& resume) {
   constexpr std::int64_t kRenewalMs = 5'000;
-  constexpr std::size_t kSmallBytes = 16'384, kMaxTopics = 100'000;
+  constexpr std::size_t kSmallBytes = 16'384;
+  constexpr std::chrono::seconds kTimeout(2);
   constexpr std::int8_t kTopicResource = 2;
   const std::int64_t now_ms = clock_.monotonic_ns() / 1'000'000;
   protocol::DescribeConfigsRequest request;
@@ -53,34 +72,58 @@ bool SizeLimits::find(client::Sender& sender, const std::map<std::string, std::s
     resource.configuration_keys->emplace_back("max.message.bytes");
   }
   if (request.resources.empty()) return false;
-  const auto done = [this, self = shared_from_this(), asked = request.resources, now_ms, resume,
-                     waiting = waits ? context.shared_from_this() : nullptr](
-                        const Result<protocol::DescribeConfigsResponse, client::Error>& response) {
-    {
-      const MutexLock lock(mutex_);
-      has_answered_ = response.has_value() || has_answered_.value_or(false);
-      if (limits_.size() > kMaxTopics) limits_.clear();
-      for (const auto& topic : asked) {
-        Limit& limit = limits_[topic.resource_name];
-        limit.asked_ms = limit.answered_ms = now_ms;
-      }
-      for (std::size_t index = 0; response && index < response->results.size(); ++index) {
-        const auto& topic = response->results[index];
-        if (topic.error_code == protocol::wire(protocol::ErrorCode::kUnknownTopicOrPartition))
-          limits_.erase(topic.resource_name);
-        for (const auto& config : topic.configs)
-          if (config.name == "max.message.bytes" && config.value)
-            limits_[topic.resource_name].bytes = std::strtoull(config.value->c_str(), nullptr, 10);
-      }
-    }
-    if (!waiting) return;
-    waiting->is_waiting = false;
-    resume();
+  const auto lookup = std::make_shared<Lookup>();
+  lookup->asked_ms = now_ms;
+  // Any broker checks the right before it looks for the partition.
+  protocol::DescribeProducersRequest trial;
+  for (const auto& resource : request.resources) {
+    lookup->topics.push_back(resource.resource_name);
+    trial.topics.emplace_back().name = resource.resource_name;
+    trial.topics.back().partition_indexes = {0};
+  }
+  const auto into = [&](auto* field) {
+    return [self = shared_from_this(), lookup, field, resume,
+            waiting = waits ? context.shared_from_this() : nullptr](const auto& response) {
+      *field = response;
+      if (--lookup->missing > 0) return;
+      self->take(*lookup);
+      if (!waiting) return;
+      waiting->is_waiting = false;
+      resume();
+    };
   };
   context.is_waiting = waits;
-  sender.send_to_any<protocol::DescribeConfigsResponse>(std::move(request),
-                                                        {.timeout = std::chrono::seconds(2)}, done);
+  sender.send_to_any<protocol::DescribeConfigsResponse>(std::move(request), {.timeout = kTimeout},
+                                                        into(&lookup->configs));
+  sender.send_to_any<protocol::DescribeProducersResponse>(std::move(trial), {.timeout = kTimeout},
+                                                          into(&lookup->producers));
   return waits;
+}
+
+void SizeLimits::take(const Lookup& lookup) {
+  constexpr std::size_t kMaxTopics = 100'000;
+  const MutexLock lock(mutex_);
+  has_answered_ = lookup.configs.has_value() || has_answered_.value_or(false);
+  if (limits_.size() > kMaxTopics) limits_.clear();
+  for (const std::string& topic : lookup.topics) {
+    Limit& limit = limits_[topic];
+    limit.asked_ms = limit.answered_ms = lookup.asked_ms;
+    if (!lookup.producers && !lookup.producers.error().may_pass()) limit.shows_producers = false;
+  }
+  if (lookup.producers)
+    for (const auto& topic : lookup.producers->topics)
+      for (const auto& partition : topic.partitions)
+        limits_[topic.name].shows_producers =
+            partition.error_code == 0 ||
+            protocol::is_retriable(protocol::error_from_wire(partition.error_code));
+  if (!lookup.configs) return;
+  for (const auto& topic : lookup.configs->results) {
+    if (topic.error_code == protocol::wire(protocol::ErrorCode::kUnknownTopicOrPartition))
+      limits_.erase(topic.resource_name);
+    for (const auto& config : topic.configs)
+      if (config.name == "max.message.bytes" && config.value)
+        limits_[topic.resource_name].bytes = std::strtoull(config.value->c_str(), nullptr, 10);
+  }
 }
 
 }  // namespace barnabas::proxy

@@ -20,6 +20,8 @@ namespace {
 
 const Logger encryption_logger("proxy.Encryption");
 
+constexpr std::int16_t kFirstWithEpochForEachTransaction = 12;  // version of Produce
+
 // The state of one request.
 struct Encryption {
   struct Part {
@@ -32,11 +34,11 @@ struct Encryption {
   bool has_asked = false, has_encrypted = false, has_limits = false;
 };
 
-// Whether new records may get the epoch and the sequences of a failed batch. The broker would take them for
-// duplicates of its pieces. encryption/README.md says what each client does.
-bool may_reuse_sequences(const Client& client, const records::BatchView& batch) {
+// Whether new records may get the epoch and the sequences of a failed batch without an abort. The broker
+// would take them for duplicates of its pieces. encryption/README.md says what each client does.
+bool may_reuse_sequences(const Client& client) {
   constexpr std::pair kFirstSafeJava(2, 5);
-  if (batch.is_transactional() || !client.live) return true;
+  if (!client.live) return true;
   const auto names = client.live->names();
   const std::string &name = names.software_name, &version = names.software_version;
   if (name == "apache-kafka-java") {
@@ -126,7 +128,7 @@ class EncryptionFilter final : public Filter {
         auto& batches = part->second.batches;
         if (batches && *key) {
           const ByteView plain = payload->contiguous();
-          auto planned = plan_for(*context.client, topic, part->second, plain);
+          auto planned = plan_for(context, topic, part->second, plain);
           const auto [plan, is_new] = plans.emplace(partition["index"].number(), std::move(planned));
           if (!is_new) plan->second.reset();  // the answers could not be told apart
         }
@@ -157,9 +159,13 @@ class EncryptionFilter final : public Filter {
       std::size_t bytes = 0;
       name.item["partition_data"].for_each([&](const Field& partition) {
         const auto part = parts.find({context, partition});
-        if (part != parts.end()) bytes = std::max(bytes, part->second.sizes.batch);
+        if (part == parts.end() || part->second.sizes.batch == 0) return;
+        // Even a small batch of a transaction can meet the pieces of an aborted one.
+        if (part->second.sizes.batch > kMinBytes ||
+            (part->second.batches && records::BatchView(*part->second.batches).is_transactional()))
+          bytes = std::max(bytes, part->second.sizes.batch);
       });
-      if (bytes > kMinBytes) largest[name_in_cluster(context, name)] = bytes;
+      if (bytes > 0) largest[name_in_cluster(context, name)] = bytes;
       return Fate::kStays;
     });
     client::Sender* const sender = largest.empty() ? nullptr : topics_.own_client();
@@ -168,7 +174,7 @@ class EncryptionFilter final : public Filter {
 
   // Nullopt if the broker's answer needs no attention. A batch that must not or cannot be cut stays whole, so
   // that the broker refuses it.
-  std::optional<EncryptedWrite::Plan> plan_for(const Client& client, const std::string& topic,
+  std::optional<EncryptedWrite::Plan> plan_for(const FilterContext& context, const std::string& topic,
                                                const Encryption::Part& part, ByteView plain) {
     const records::BatchView batch(*part.batches);
     // The writers of a schema registry share one id, and rely on the errors about its sequences.
@@ -186,10 +192,19 @@ class EncryptionFilter final : public Filter {
                              known ? "" : "probably ", limit,
                              ". Raise that setting, or the broker refuses such records");
     }
-    if (batch.has_producer_id() && may_reuse_sequences(client, batch))
+    if (batch.has_producer_id() && may_reuse_sequences(*context.client))
       return EncryptedWrite::Plan{.topic = topic, .limit = known, .may_split = false};
+    const bool is_of_transaction =
+        batch.is_transactional() && context.version < kFirstWithEpochForEachTransaction;
+    if (is_of_transaction && !limits_->shows_producers(topic))
+      return EncryptedWrite::Plan{
+          .topic = topic, .limit = known, .may_split = false, .is_of_transaction = true};
     if (!is_cut && !batch.has_producer_id()) return std::nullopt;
-    return EncryptedWrite::Plan{topic, known, is_cut, is_cut ? Buffer(plain.begin(), plain.end()) : Buffer()};
+    return EncryptedWrite::Plan{.topic = topic,
+                                .limit = known,
+                                .is_cut = is_cut,
+                                .plain = is_cut ? Buffer(plain.begin(), plain.end()) : Buffer(),
+                                .is_of_transaction = is_of_transaction};
   }
 
   // Empty if the topic's id is unknown or zero.

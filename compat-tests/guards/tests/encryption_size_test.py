@@ -2,15 +2,16 @@
 import gzip
 import itertools
 import json
+import re
 import struct
 import time
 import urllib.request
 
 import pytest
-from confluent_kafka import Producer
+from confluent_kafka import KafkaException, Producer
 
 from guards.encrypted import fetch, key_line, read
-from guards.stage import Guard, create, succeed, writing
+from guards.stage import Guard, create, errors, succeed, writing
 from harness.broker import broker_kind
 from harness.codec import frame, parse, varint
 from harness.layouts import AUTHORIZER, TOKEN
@@ -21,7 +22,8 @@ from harness.waiting import wait
 from harness.wire import Connection, User
 
 pytestmark = pytest.mark.xdist_group("encryption-size")
-NOT_LEADER, TIMED_OUT, TOO_LARGE, OUT_OF_ORDER, INVALID_RECORD = 6, 7, 10, 45, 87
+NOT_LEADER, TIMED_OUT, TOO_LARGE, OUT_OF_ORDER, UNKNOWN_PRODUCER, INVALID_RECORD = 6, 7, 10, 45, 59, 87
+TRANSACTIONAL = 16
 SMALL = {"max.message.bytes": "2000"}  # 100 short records fit, but need more than five pieces
 
 
@@ -62,9 +64,9 @@ def numbers(first, count):
     return [b"%04d" % number for number in range(first, first + count)]
 
 
-def numbered(first, count, producer=-1, without_key=None, stamp=1):
+def numbered(first, count, producer=-1, without_key=None, stamp=1, attributes=0):
     """A batch whose values are its sequences."""
-    rest = struct.pack(">hiqqqhii", 0, count - 1, stamp, stamp + 1, producer,
+    rest = struct.pack(">hiqqqhii", attributes, count - 1, stamp, stamp + 1, producer,
                        -1 if producer < 0 else 0, -1 if producer < 0 else first, count)
     for index, value in enumerate(numbers(first, count)):
         sized = b"\1" if index == without_key else b"\2k"
@@ -97,7 +99,7 @@ def stored(proxy, topic):
 
 
 PRODUCERS = [{"acks": 0}, {"acks": 1}, {"compression.type": "lz4"},
-             {"enable.idempotence": True, "compression.type": "zstd"}]
+             {"enable.idempotence": True, "compression.type": "zstd"}, {"transactional.id": "full"}]
 
 
 @pytest.mark.parametrize(("size", "settings"), [
@@ -108,9 +110,14 @@ def test_full_batches_are_stored_once_and_in_order(proxy, client, name, settings
     values, reports = [b"%0*d" % (size, number) for number in range(20_000)], []
     producer = Producer({"bootstrap.servers": proxy.address, "linger.ms": 500, **settings})
     producer.list_topics(name, 30)
+    if "transactional.id" in settings:
+        producer.init_transactions(30)
+        producer.begin_transaction()
     for value in values:
         producer.produce(name, value, on_delivery=lambda error, one: reports.append(error or one.offset()))
     assert producer.flush(60) == 0
+    if "transactional.id" in settings:
+        producer.commit_transaction(30)
     if settings.get("acks") != 0:
         assert reports == list(range(len(values)))
     wait("all are stored", lambda: stored(proxy, name) == values)
@@ -196,17 +203,92 @@ def test_the_software_is_known_after_a_login_at_the_proxy(start, name, tmp_path)
         assert produce(client, name, numbered(0, 100, new_producer(client))) == [(0, 0)]
 
 
-def test_the_batch_of_a_transaction_stays_whole(proxy, client, name):
-    create(client, name, configs=SMALL)
-    producer = Producer({"bootstrap.servers": proxy.address, "transactional.id": name, "linger.ms": 500})
-    errors = []
+class Transactions:
+    """A producer that keeps its epoch after an abort."""
+
+    def __init__(self, client, topic):
+        self.client, self.topic = client, topic
+        client.call("FindCoordinator", {"Key": topic, "KeyType": 1}, 1)
+        self.id = self.insist("InitProducerId", {"TransactionalId": topic, "TransactionTimeoutMs": 60_000})[
+            "ProducerId"]
+
+    def insist(self, api, values):
+        found = []
+        wait(api, lambda: found.append(self.client.call(api, values, 1)) or not errors(found[-1]))
+        return found[-1]
+
+    def begin(self):
+        self.insist("AddPartitionsToTxn", {
+            "V3AndBelowTransactionalId": self.topic, "V3AndBelowProducerId": self.id,
+            "V3AndBelowTopics": [{"Name": self.topic, "Partitions": [0]}]})
+
+    def write(self, first, count, **more):
+        batch = numbered(first, count, self.id, attributes=TRANSACTIONAL, **more)
+        request = {**writing(self.topic, batch), "TransactionalId": self.topic}
+        self.client.send(frame("Produce", 9, request, "test"))
+        return answer(self.client)
+
+    def end(self, commits):
+        self.insist("EndTxn", {"TransactionalId": self.topic, "ProducerId": self.id, "Committed": commits})
+
+
+@pytest.mark.parametrize("clock", [pytest.param("CreateTime", marks=pytest.mark.quick), "LogAppendTime"])
+def test_a_transaction_repeats_its_batches(proxy, client, name, clock):
+    create(client, name, configs={**SMALL, "message.timestamp.type": clock})
+    producer = Transactions(client, name)
+    for markers, first in enumerate((0, 131)):
+        producer.begin()
+        for start, count in [(first, 100), (first + 100, 30), (first + 130, 1)] * 2:
+            found = producer.write(start, count)
+            assert (found["ErrorCode"], found["BaseOffset"]) == (0, start + markers)
+        producer.end(True)
+    wait("all are committed", lambda: stored(proxy, name) == numbers(0, 262))
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize(("software", "code", "bad"), [
+    ("librdkafka", UNKNOWN_PRODUCER, 20), ("apache-kafka-java", OUT_OF_ORDER, 99)])
+@pytest.mark.parametrize("is_open", [False, True])
+def test_aborted_pieces_do_not_stand_for_new_records(start, name, software, code, bad, is_open):
+    with named(start("first").address, software) as before, named(start("second").address, software) as after:
+        create(before, name, configs={**SMALL, "cleanup.policy": "compact"})
+        producer = Transactions(before, name)
+        producer.begin()
+        aborted = int(re.search(r"first (\d+)", producer.write(0, 100, without_key=bad)["ErrorMessage"])[1])
+        producer.end(False)
+        producer.client = after
+        producer.begin()
+        sizes = [*range(1, 20), 100]  # one is that of the first piece
+        if is_open:
+            assert producer.write(aborted, 1)["ErrorCode"] == 0  # a later batch has overtaken the first
+        assert {producer.write(0, count)["ErrorCode"] for count in sizes} == {code}
+
+
+def test_an_abort_during_a_retry_loses_nothing(broker, start, name, tmp_path, stack):
+    faults = "faults: [Produce delay=1 count=2, Produce refuse=NOT_ENOUGH_REPLICAS count=1]"
+    proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
+    create(stack.enter_context(Connection(proxy.address)), name, configs=SMALL)
+    producer = Producer({"bootstrap.servers": proxy.address, "transactional.id": name, "linger.ms": 500,
+                         "retry.backoff.ms": 4000, "retry.backoff.max.ms": 4000})
     producer.init_transactions(30)
-    producer.begin_transaction()
-    for value in numbers(0, 100):
-        producer.produce(name, value, on_delivery=lambda error, _: errors.append(error and error.code()))
-    producer.flush(30)
-    assert errors == [TOO_LARGE] * 100
-    assert produce(client, name, numbered(0, 1)) == [(0, 0)]
+    producer.list_topics(name, 30)
+
+    def write(first):
+        producer.begin_transaction()
+        for value in numbers(first, 100):
+            producer.produce(name, value)
+
+    write(0)
+    assert producer.flush(2) == 100
+    producer.abort_transaction(30)
+    write(100)
+    with pytest.raises(KafkaException) as failure:
+        producer.commit_transaction(30)
+    assert failure.value.args[0].txn_requires_abort()
+    producer.abort_transaction(30)
+    write(100)
+    producer.commit_transaction(30)
+    wait("the second try is committed", lambda: stored(proxy, name) == numbers(100, 100))
 
 
 def test_a_new_epoch_follows_a_failed_batch(proxy, client, name):
@@ -282,6 +364,10 @@ def test_a_proxy_that_may_only_write(name, tmp_path, stack):
         # The broker still remembers the second piece, and then neither.
         assert produce(client, name, full, later[4], full) == [(0, -2**31), (0, 9004), (OUT_OF_ORDER, -1)]
         wait("the right is named", lambda: "DescribeConfigs" in guard.log())
+        transactions = Transactions(client, name)
+        transactions.begin()
+        assert [transactions.write(0, count)["ErrorCode"] for count in (9000, 1, 1)] == [TOO_LARGE, 0, 0]
+        wait("the remedy is named", lambda: "or give the user of upstream_security" in guard.log())
 
 
 def test_a_proxy_without_a_login_of_its_own(start, tmp_path, stack):
