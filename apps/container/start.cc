@@ -25,14 +25,18 @@
 #include "apps/container/variable_files.h"
 #include "apps/server_program.h"
 #include "apps/storage_tool.h"
+#include "broker/configs/live_configs.h"
+#include "broker/configs/tiering_checks.h"
 #include "broker/options/all_options.h"
 #include "common/logging.h"
 #include "common/settings/file_reader.h"
 #include "common/strings/text.h"
 #include "node/log_directories.h"
+#include "node/object_stores/store_settings.h"
 #include "node/server_config.h"
 #include "security/java_properties.h"
 #include "services/admin/cluster/topics.h"
+#include "storage/files/posix_file_system.h"
 
 namespace barnabas::apps {
 namespace {
@@ -215,6 +219,17 @@ void write_client_files(const broker::ConfigTexts& texts) {
   }
 }
 
+// Empty unless the node uses a folder as its object store. The server reports invalid settings.
+std::string store_folder(const broker::ConfigTexts& texts) {
+  const OptionRegistry registry = broker::all_options();
+  const auto layers = broker::LiveConfigs(registry, texts).layers();
+  if (!layers->flag("remote.log.storage.system.enable")) return {};
+  const auto store =
+      node::read_store_settings(broker::object_store_settings(*layers), *storage::posix_file_system(),
+                                security::aws::real_surroundings());
+  return store ? store->folder : std::string();
+}
+
 // Of `settings`, `sources` has the texts already. Ends if one of the `files` has no effect although it
 // restricts access. Logs `last_words` when the server is about to serve.
 int run(node::ConfigSources sources, const ContainerSettings& settings,
@@ -231,7 +246,8 @@ int run(node::ConfigSources sources, const ContainerSettings& settings,
   report_unused_volumes(directories);
   for (const std::string& directory : directories)
     if (const std::string error = check_covered_data(directory); !error.empty()) return fail(error);
-  if (const auto done = become_owner_of(directories, paths_in(sources, config->texts)); !done)
+  const std::string store = store_folder(config->texts);
+  if (const auto done = become_owner_of(directories, paths_in(sources, config->texts), store); !done)
     return fail(done.error());
   if (!settings.initial_controllers.empty() && config->texts.at("process.roles").contains("controller"))
     if (const int code = format(sources, config->texts, settings.initial_controllers); code != EXIT_SUCCESS)

@@ -90,8 +90,26 @@ void switch_user(uid_t user, gid_t group, const std::string& settings) {
                      ", so the process keeps root's access to files");
 }
 
+// A new file system has the folder lost+found.
+bool is_new_volume(const std::string& path) {
+  std::error_code error;
+  std::filesystem::directory_iterator entry(path, error);
+  if (entry != end(entry) && entry->path().filename() == "lost+found") entry.increment(error);
+  return !error && entry == end(entry);
+}
+
+// Other brokers may share the store, so a used one keeps its owner, and each one keeps its group.
+void own_new_store(const std::string& path, uid_t user) {
+  struct stat info{};
+  if (::stat(path.c_str(), &info) != 0 || info.st_uid != kRoot || (info.st_mode & S_IWOTH) != 0) return;
+  // The server reports a store that it cannot write.
+  if (is_new_volume(path) && ::chown(path.c_str(), user, info.st_gid) == 0)
+    user_logger.info("The empty store ", path, " now belongs to user ", user);
+}
+
 // Returns an error or an empty string.
-std::string become_owner(const std::vector<std::string>& directories, const std::string& settings) {
+std::string become_owner(const std::vector<std::string>& directories, const std::string& settings,
+                         const std::string& store) {
   uid_t user = kUser;
   gid_t group = kUser;
   for (const std::string& path : directories) {
@@ -115,6 +133,7 @@ std::string become_owner(const std::vector<std::string>& directories, const std:
     if (::chown(path.c_str(), user, group) == 0 || errno == EPERM) continue;
     return concat(problem("own", path), errno == EROFS ? kReadOnly : "");
   }
+  if (!store.empty()) own_new_store(store, user);
   switch_user(user, group, settings);
   return {};
 }
@@ -122,9 +141,9 @@ std::string become_owner(const std::vector<std::string>& directories, const std:
 }  // namespace
 
 Result<void, std::string> become_owner_of(const std::vector<std::string>& directories,
-                                          const std::string& settings) {
+                                          const std::string& settings, const std::string& store) {
   if (::geteuid() == kRoot) {
-    if (std::string error = become_owner(directories, settings); !error.empty())
+    if (std::string error = become_owner(directories, settings, store); !error.empty())
       return unexpected(std::move(error));
   }
   return check_writable(directories);

@@ -15,7 +15,9 @@ namespace barnabas::apps {
 // `settings` is any text with the absolute paths of the files that the process will read; these files may
 // name further ones. If the new user cannot read one, the process keeps root's access to files. Call this
 // before any thread starts.
+//
+// `store` is the folder of the object store, if any. The new user gets it if it is empty and belongs to root.
 Result<void, std::string> become_owner_of(const std::vector<std::string>& directories,
-                                          const std::string& settings);
+                                          const std::string& settings, const std::string& store = {});
 
 }  // namespace barnabas::apps
