@@ -19,6 +19,7 @@
 #include "client/admin/topics.h"
 #include "controller/managers/restore_marks.h"
 #include "controller/managers/tiered_topics.h"
+#include "controller/managers/topic_name.h"
 #include "node/object_stores/open_store.h"
 #include "node/server_config.h"
 #include "storage/files/posix_file_system.h"
@@ -79,6 +80,21 @@ client::Topic current_topic(tools::AdminClient& client, const std::string& name)
 Uuid cluster_of(tools::AdminClient& client) {
   const client::Topic topic = current_topic(client, broker::SegmentTopic::topic_name());
   return topic.error == protocol::ErrorCode::kNone ? topic.id : Uuid();
+}
+
+// Leaders find their objects by the name of the topic, so a proxy must not change it. Only a prefix makes the
+// longest valid name invalid.
+//
+// Call this before the wait for the old cluster. A broker warns about its advertised address if a client has
+// asked only for metadata and then stays silent.
+void refuse_name_prefix(tools::AdminClient& client) {
+  const client::ConfigResource longest{client::ConfigType::kTopic,
+                                       std::string(controller::kMaxTopicNameLength, 'x')};
+  for (const auto& [resource, configs] : client.call(client::describe_configs({longest})))
+    if (!configs && configs.error().code == protocol::ErrorCode::kInvalidTopicException)
+      throw restore_failure(
+          "A proxy adds a tenant's prefix to the names of topics. Nothing was changed. Give "
+          "--bootstrap-server the address of a broker, or of a proxy without a prefix.");
 }
 
 // -1 unless a leader serves the partition.
@@ -213,6 +229,7 @@ class RestoreRun {
       : options_(options), client_(client), store_(store), guard_(guard), plan_(plan) {}
 
   void run() {
+    refuse_name_prefix(client_);
     if (!is_drill_ && !plan_.topics.empty()) check_writable();
     for (PlannedTopic& topic : plan_.topics) try_for_topic(plan_, topic, [&] { create(topic); });
     for (PlannedTopic& topic : plan_.topics) try_for_topic(plan_, topic, [&] { begin_loading(topic); });

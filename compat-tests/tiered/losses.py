@@ -45,9 +45,9 @@ def replace_cluster(start: Callable[..., Log], layout: str, *logs: Log) -> None:
         log.service = service
 
 
-def restore(log: Log, *options: str, succeeds: bool | None = True) -> str:
+def restore(log: Log, *options: str, succeeds: bool | None = True, address: str = "") -> str:
     done = subprocess.run([PROGRAM, "storage", "restore", "--config", log.service.brokers[0].config,
-                           "--bootstrap-server", log.address, *options],
+                           "--bootstrap-server", address or log.address, *options],
                           capture_output=True, text=True, timeout=120, check=False)
     print(done.stdout + done.stderr)
     assert succeeds is None or (done.returncode == 0) == succeeds

@@ -12,7 +12,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from faults.batches import encode
 from harness.broker import Broker, free_ports, write_properties
 from harness.calls import ask
-from harness.layouts import AUTHORIZER, Service
+from harness.layouts import AUTHORIZER, Service, add_proxy
 from harness.nodes import new_nodes, start_all
 from harness.rest import ask as request, call, own_url
 from harness.secured import Security
@@ -411,3 +411,40 @@ def test_an_application_continues_after_the_loss_of_all_disks(tmp_path, stack):
     assert "7654321" in service.tool("configs", "--describe", "--user", "alice")
     assert register(url, "other", avro("amount", "account")) > schema
     assert json.loads(call("GET", f"{url}/schemas/ids/{schema}")["schema"]) == avro("account", "amount")
+
+
+def warnings(service):
+    return {line for node in service.brokers for line in node.log().splitlines()
+            if re.search(r"\] (WARN|ERROR) ", line)}
+
+
+def test_the_wait_for_the_old_cluster_causes_no_warning(start):
+    # Three heartbeats take longer than the 10 s in which a client must reach the advertised address.
+    log = start("one", {**BACKUP, "remote.log.manager.task.interval.ms": 4000}).create(UNTIERED).write(4)
+    wait_backed_up(log.service)
+    move(start("one", BACKUP), log)
+    node = log.service.brokers[0]
+    node.stop()
+    node.change({"advertised.listeners": f"PLAINTEXT://localhost:{node.port}"})
+    node.start()
+    before = warnings(log.service)
+    assert "to see whether the old cluster still runs" in restore(log)
+    assert warnings(log.service) == before
+
+
+@pytest.mark.parametrize("options", [[], ["--drill"]], ids=["restore", "drill"])
+def test_a_proxy_with_a_prefix_is_refused_before_any_change(start, options):
+    log = start("one", BACKUP).create(UNTIERED).write(4)
+    wait_backed_up(log.service)
+    move(start("tenant", BACKUP), log)
+    assert "tenant's prefix" in restore(log, *options, address=log.service.address, succeeds=False)
+    assert not topics(log)
+
+
+def test_a_proxy_without_a_prefix_passes_a_restore(start):
+    log = start("one", BACKUP).create(UNTIERED).write(4)
+    wait_backed_up(log.service)
+    move(start("one", BACKUP), log)
+    add_proxy(log.service)
+    restore(log, address=log.service.address)
+    log.check()
