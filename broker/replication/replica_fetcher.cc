@@ -256,10 +256,14 @@ void ReplicaFetcher::finish(Work work) {
 void ReplicaFetcher::pause(Source& source, std::string_view why) {
   // The first failures are usual after a change of leaders: one of the two brokers does not know it yet.
   const auto delay = std::min(kFirstPause * (1 << std::min(source.failures, 10)), settings_.backoff);
-  if (++source.failures == kFailuresToLog)
-    fetcher_logger.warn("Cannot copy ", source.partition->name(), " from broker ", leader_, " in epoch ",
-                        source.leader_epoch, ": ", why);
   source.not_before = time() + delay;
+  if (++source.failures != kFailuresToLog) return;
+  // The leader of a restored partition refuses all requests until it has loaded the records.
+  if (source.partition->rules()->restored_epoch > 0 &&
+      why == protocol::error_name(ErrorCode::kNotLeaderOrFollower))
+    return fetcher_logger.info("Waiting for broker ", leader_, " to restore ", source.partition->name());
+  fetcher_logger.warn("Cannot copy ", source.partition->name(), " from broker ", leader_, " in epoch ",
+                      source.leader_epoch, ": ", why);
 }
 
 void ReplicaFetcher::take(const ReplicaKey& key, const protocol::FetchResponse::PartitionData& data,

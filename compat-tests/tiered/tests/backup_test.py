@@ -448,3 +448,12 @@ def test_a_proxy_without_a_prefix_passes_a_restore(start):
     add_proxy(log.service)
     restore(log, address=log.service.address)
     log.check()
+
+
+def test_followers_wait_for_a_restore_without_a_warning(start):
+    log = start("three", BACKUP).create({RESTORE: f"{ID}:10000"})
+
+    def lines():
+        return "".join(node.log() for node in log.service.brokers)
+    wait("a follower reports", lambda: re.search(f"(to restore|Cannot copy) {log.name}-0", lines()))
+    assert f"Cannot copy {log.name}" not in lines()
