@@ -334,12 +334,13 @@ void plan_log(storage::ObjectStore& store, const RestorePlan& plan, const storag
   log.lines.push_back(
       log.end == 0
           ? "no records in the store; the log begins again at offset 0"
-          : concat(log.start < log.end ? concat("offsets ", log.start, " to ", log.end - 1) : "no records",
-                   "; records from offset ", log.end, " on were never uploaded",
-                   reached > log.end ? concat(" (at least up to ", reached - 1, ")") : "",
-                   backup && backup->reached == 0
-                       ? "; last upload at " + services::format_time(backup->as_of_ms)
-                       : ""));
+          : concat(
+                log.start < log.end ? concat("offsets ", log.start, " to ", log.end - 1) : "no records",
+                reached > log.end
+                    ? concat("; the offsets ", log.end, " to at least ", reached - 1, " were never uploaded")
+                    : "",
+                backup && backup->reached == 0 ? "; last upload at " + services::format_time(backup->as_of_ms)
+                                               : ""));
   for (const auto& [producer, offset] : log.open)
     log.lines.push_back(concat("the transaction of producer ", producer, " from offset ", offset,
                                " has no end in the store, and is aborted"));
@@ -360,8 +361,8 @@ RestorePlan plan_restore(storage::ObjectStore& store, const RestoreChoice& choic
     tools::print_line("Backup ", backup_in_words(plan.cluster, plan.definitions));
     if (!plan.definitions.has_records)
       tools::print_line(
-          "Without barnabas.backup.interval.ms, it lacks open segments, the records of untiered topics, "
-          "ACLs, users and quotas.");
+          "This backup was made without barnabas.backup.interval.ms, so it lacks open segments, the records "
+          "of untiered topics, ACLs, users and quotas.");
     // Both come before the records, which a running cluster may extend meanwhile.
     plan_commits(store, plan);
     for (const std::int32_t id : backups.at(plan.cluster).brokers)

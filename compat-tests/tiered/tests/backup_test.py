@@ -457,3 +457,9 @@ def test_followers_wait_for_a_restore_without_a_warning(start):
         return "".join(node.log() for node in log.service.brokers)
     wait("a follower reports", lambda: re.search(f"(to restore|Cannot copy) {log.name}-0", lines()))
     assert f"Cannot copy {log.name}" not in lines()
+
+
+def test_a_complete_backup_reports_no_lost_records(start):
+    log = start("one", BACKUP).create(UNTIERED).write(4)
+    wait_backed_up(log.service)
+    assert f"{log.name}-0: offsets 0 to 3; last upload at " in restore(log, "--dry-run")
