@@ -331,16 +331,14 @@ void plan_log(storage::ObjectStore& store, const RestorePlan& plan, const storag
   } else if (plan.definitions.has_records) {
     log.problems.emplace_back("it has no backup yet");
   }
-  log.lines.push_back(
-      log.end == 0
-          ? "no records in the store; the log begins again at offset 0"
-          : concat(
-                log.start < log.end ? concat("offsets ", log.start, " to ", log.end - 1) : "no records",
-                reached > log.end
-                    ? concat("; the offsets ", log.end, " to at least ", reached - 1, " were never uploaded")
-                    : "",
-                backup && backup->reached == 0 ? "; last upload at " + services::format_time(backup->as_of_ms)
-                                               : ""));
+  std::string range = log.start < log.end ? concat("offsets ", log.start, " to ", log.end - 1) : "no records";
+  if (reached > log.end) {
+    range += concat("; the offsets ", log.end, " to at least ", reached - 1, " were never uploaded");
+  } else if (!backup) {
+    range += concat("; any records from offset ", log.end, " on were never uploaded");
+  }
+  if (backup && backup->reached == 0) range += "; last upload at " + services::format_time(backup->as_of_ms);
+  log.lines.push_back(log.end == 0 ? "no records in the store; the log begins again at offset 0" : range);
   for (const auto& [producer, offset] : log.open)
     log.lines.push_back(concat("the transaction of producer ", producer, " from offset ", offset,
                                " has no end in the store, and is aborted"));

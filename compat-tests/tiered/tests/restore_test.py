@@ -21,7 +21,7 @@ def test_a_restored_topic_is_read_written_and_deleted(start, bucket, tmp_path, l
     log.write(14).offloaded().elect(log.follower() if layout == "three" else log.leader())
     log.write(20).offloaded().delete_before(4)
     replace_cluster(start, layout, log, second)
-    assert re.search(rf"{log.name}.*\b4\b.*\b30\b", restore(log))
+    assert re.search(rf"{log.name}.*\b4\b.*\b30\b.* never uploaded", restore(log))
     log.check(4)
     second.check()
     assert Log(log.service, log.store, log.name, 2).offset(END) == 0
