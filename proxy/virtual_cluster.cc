@@ -28,7 +28,7 @@ VirtualCluster::VirtualCluster(ClusterSettings settings, ClusterSecurity securit
             const MutexLock lock(mutex_);
             return started_ ? upstream_.get() : nullptr;
           },
-          nullptr, settings_.switch_state)),
+          nullptr, settings_.switch_state, security_.upstream && security_.upstream->begin_login)),
       brokers_(
           settings_, *resources.clock, [this](std::uint16_t port) { return open_broker(port); },
           std::move(changed)),

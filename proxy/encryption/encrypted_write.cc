@@ -12,15 +12,17 @@ namespace {
 
 using protocol::ErrorCode;
 
+const Logger write_logger("proxy.Encryption");
+
 void warn_of_whole_batch(const SoughtBatch& batch) {
-  static const Logger logger("proxy.Encryption");
   static OnceASecond warning;
   if (!warning.is_due()) return;
-  logger.warn(
-      "An encrypted batch for ", batch.topic,
-      " is too large, and the proxy cannot safely split the batches of its producer. "
-      "Use smaller batches or a larger max.message.bytes",
-      batch.is_of_transaction ? ", or give the user of upstream_security DescribeConfigs and Read" : "");
+  write_logger.warn("An encrypted batch for ", batch.topic,
+                    " is too large, and the proxy cannot safely split the batches of its producer. "
+                    "Use smaller batches or a larger max.message.bytes",
+                    batch.is_of_transaction ? ". The proxy splits them only in topics with CreateTime, and "
+                                              "if the user of upstream_security has DescribeConfigs and Read"
+                                            : "");
 }
 
 bool may_succeed_later(const SearchOutcome& found) {
@@ -138,16 +140,17 @@ bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
   }
   StoredRecords& stored = batch.stored;
   if (code == ErrorCode::kMessageTooLarge && batch.cutter && batch.is_whole) return true;
-  if (batch.sought.is_of_transaction && batch.found) {
-    if (!*batch.found) {
-      force_new_epoch(answer);
+  if (batch.sought.is_of_transaction && batch.found && !may_succeed_later(*batch.found)) {
+    if (!*batch.found || (code != ErrorCode::kNone && failed_batches().demands_abort(batch.sought))) {
+      force_new_epoch(batch.sought, answer);
       return false;
     }
     if (code == ErrorCode::kNone) batch.found.reset();
   }
   const SearchOutcome found = batch.found.value_or(unexpected(SearchFailure::kLasting));
   // Without a limit, the proxy's own client may never have worked.
-  if (may_succeed_later(found) && (found.error() != SearchFailure::kNoContact || batch.has_limit)) {
+  if (may_succeed_later(found) &&
+      (found.error() != SearchFailure::kNoContact || batch.has_limit || batch.sought.is_of_transaction)) {
     answer.error_code = protocol::wire(ErrorCode::kRequestTimedOut);
     answer.error_message = "The proxy cannot find out at present whether the batch is stored.";
     answer.base_offset = -1;
@@ -199,22 +202,24 @@ void EncryptedWrite::note_end(const Batch& batch, const Answer& answer) const {
     pieces_->add(batch.sought.topic, batch.sought.partition, records::BatchView(batch.plain), batch.stored);
 }
 
-// Each client aborts after its code. The other code would end librdkafka's producer, or make Java retry.
-void EncryptedWrite::force_new_epoch(Answer& answer) const {
-  answer.error_code =
-      protocol::wire(is_java() ? ErrorCode::kOutOfOrderSequenceNumber : ErrorCode::kUnknownProducerId);
+// librdkafka aborts after this code, whereas OUT_OF_ORDER_SEQUENCE_NUMBER would end its producer.
+void EncryptedWrite::force_new_epoch(const SoughtBatch& batch, Answer& answer) const {
+  static OnceASecond warning;
+  if (warning.is_due())
+    write_logger.warn("Producer ", batch.producer,
+                      " must abort and repeat its transaction, because an ended one "
+                      "may have used the sequences of its batch for ",
+                      batch.topic);
+  failed_batches().demand_abort(batch);
+  answer.error_code = protocol::wire(ErrorCode::kUnknownProducerId);
   answer.error_message = "An ended transaction may have used the sequences of this batch. Abort and repeat.";
   answer.base_offset = -1;
-}
-
-bool EncryptedWrite::is_java() const {
-  return client_.live->names().software_name == "apache-kafka-java";
 }
 
 // Java takes -1 for unknown. librdkafka adds each record's index even to that, so the sums must stay
 // negative.
 std::int64_t EncryptedWrite::unknown_offset() const {
-  return is_java() ? -1 : INT32_MIN;
+  return client_.live->names().software_name == "apache-kafka-java" ? -1 : INT32_MIN;
 }
 
 Result<EncryptedWrite::Step, std::string> EncryptedWrite::take_response(ByteView frame,
@@ -230,9 +235,6 @@ Result<EncryptedWrite::Step, std::string> EncryptedWrite::take_response(ByteView
     if (batch.sent == 0) continue;
     if (answer_for(batch, response) == nullptr)
       return unexpected(concat("a Produce response lacks a partition of ", batch.sought.topic));
-    // After a time-out, librdkafka would take the success of its next batch for that of this one.
-    if (batch.sought.is_of_transaction && batch.found && may_succeed_later(*batch.found))
-      return unexpected(concat("the leader does not describe the producers of ", batch.sought.topic));
   }
   if (searches(response, resume)) return Step{Step::Kind::kWaits};
   if (!merged_) merged_ = *decoded;
@@ -251,6 +253,10 @@ Result<EncryptedWrite::Step, std::string> EncryptedWrite::take_response(ByteView
     answer = *answer_for(batch, response);
     if (!advance(batch, answer)) {
       note_end(batch, answer);
+      if (batch.sought.is_of_transaction && batch.may_split &&
+          !failed_batches().note_answer(batch.sought, answer.error_code == 0))
+        return unexpected(
+            concat("a batch of a transaction has overtaken a failed one in ", batch.sought.topic));
       continue;
     }
     if (last == nullptr || last->sought.topic != batch.sought.topic) {

@@ -12,6 +12,7 @@
 #include "protocol/messages/produce_response.h"
 #include "proxy/encryption/batch_cutter.h"
 #include "proxy/encryption/batch_search.h"
+#include "proxy/encryption/failed_batches.h"
 #include "proxy/encryption/stored_pieces.h"
 #include "proxy/filters/filter.h"
 #include "proxy/message_frame.h"
@@ -81,9 +82,9 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   // Returns whether another piece follows. Otherwise `answer` becomes that for the whole batch.
   bool advance(Batch& batch, Answer& answer) const;
   void note_end(const Batch& batch, const Answer& answer) const;
-  void force_new_epoch(Answer& answer) const;
+  void force_new_epoch(const SoughtBatch& batch, Answer& answer) const;
   std::int64_t unknown_offset() const;
-  bool is_java() const;
+  FailedBatches& failed_batches() const { return client_.lasting_notes->get<FailedBatches>(); }
   Result<Step, std::string> conclude();
 
   client::Sender* const own_client_;

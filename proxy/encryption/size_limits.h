@@ -1,4 +1,4 @@
-// The max.message.bytes of the upstream's topics, and whether the proxy can see their producers.
+// The max.message.bytes of the upstream's topics, and whether transactions can be split in them.
 #pragma once
 
 #include <algorithm>
@@ -25,8 +25,9 @@ class SizeLimits : public std::enable_shared_from_this<SizeLimits> {
   static std::size_t assumed_for(std::size_t plain_bytes) { return std::max(kDefaultBytes, plain_bytes); }
   // Nullopt if the upstream has not said.
   std::optional<std::size_t> of(const std::string& topic) const;
-  // Whether DescribeProducers is known to work. It needs the right to read, and Kafka 2.8.
-  bool shows_producers(const std::string& topic) const;
+  // Whether the proxy can tell aborted pieces from a retry. That needs CreateTime, and DescribeProducers with
+  // the right to read. Nullopt if the upstream has neither answered nor refused.
+  std::optional<bool> allows_transactions(const std::string& topic) const;
   // Renews the limits that are old. `batches` has the size of the largest batch for each topic. Returns as
   // Filter::waits() does; a topic in steady use never waits.
   bool find(client::Sender& sender, const std::map<std::string, std::size_t>& batches, FilterContext& context,
@@ -36,7 +37,8 @@ class SizeLimits : public std::enable_shared_from_this<SizeLimits> {
   struct Limit {
     std::optional<std::size_t> bytes;
     std::int64_t asked_ms = 0, answered_ms = 0;
-    bool has_warned = false, shows_producers = false;
+    bool has_warned = false;
+    std::optional<bool> has_create_time, shows_producers;
   };
   struct Lookup;
 

@@ -22,6 +22,9 @@ const Logger encryption_logger("proxy.Encryption");
 
 constexpr std::int16_t kFirstWithEpochForEachTransaction = 12;  // version of Produce
 
+// A lasting note of a client that has logged in to its broker.
+struct BrokerLogin {};
+
 // The state of one request.
 struct Encryption {
   struct Part {
@@ -34,9 +37,9 @@ struct Encryption {
   bool has_asked = false, has_encrypted = false, has_limits = false;
 };
 
-// Whether new records may get the epoch and the sequences of a failed batch without an abort. The broker
+// Whether new records may get the epoch and the sequences of a failed batch. The broker
 // would take them for duplicates of its pieces. encryption/README.md says what each client does.
-bool may_reuse_sequences(const Client& client) {
+bool may_reuse_sequences(const Client& client, bool is_of_transaction) {
   constexpr std::pair kFirstSafeJava(2, 5);
   if (!client.live) return true;
   const auto names = client.live->names();
@@ -48,7 +51,7 @@ bool may_reuse_sequences(const Client& client) {
     if (dot != end) std::from_chars(dot + 1, end, release.second);
     // Confluent's builds 5.4 and 5.5 are Kafka 2.4 and 2.5.
     if (release.first == 5 && version.find("-c") != std::string::npos) release.first = 2;
-    return release < kFirstSafeJava;
+    return is_of_transaction || release < kFirstSafeJava;
   }
   return !name.starts_with("confluent-kafka-") && name.find("rdkafka") == std::string::npos &&
          version.find("rdkafka") == std::string::npos;
@@ -65,7 +68,10 @@ class EncryptionFilter final : public Filter {
         limits_(std::make_shared<SizeLimits>(clock)),
         pieces_(std::move(pieces)) {}
 
-  bool begin(FilterContext& context) override { return context.api == protocol::ApiKey::kProduce; }
+  bool begin(FilterContext& context) override {
+    if (context.api == protocol::ApiKey::kSaslHandshake) context.client->lasting_notes->get<BrokerLogin>();
+    return context.api == protocol::ApiKey::kProduce;
+  }
 
   bool waits_in_steps() const override { return true; }
   bool waits(FilterContext& context, Message& request, const Resume& resume) override {
@@ -192,11 +198,14 @@ class EncryptionFilter final : public Filter {
                              known ? "" : "probably ", limit,
                              ". Raise that setting, or the broker refuses such records");
     }
-    if (batch.has_producer_id() && may_reuse_sequences(*context.client))
-      return EncryptedWrite::Plan{.topic = topic, .limit = known, .may_split = false};
     const bool is_of_transaction =
         batch.is_transactional() && context.version < kFirstWithEpochForEachTransaction;
-    if (is_of_transaction && !limits_->shows_producers(topic))
+    if (batch.has_producer_id() && may_reuse_sequences(*context.client, is_of_transaction))
+      return EncryptedWrite::Plan{.topic = topic, .limit = known, .may_split = false};
+    // Brokers that demand a login just close the connection. Any other silence may pass, and the check stays.
+    const bool lacks_login =
+        !topics_.has_own_login() && context.client->lasting_notes->find<BrokerLogin>() != nullptr;
+    if (is_of_transaction && !limits_->allows_transactions(topic).value_or(!lacks_login))
       return EncryptedWrite::Plan{
           .topic = topic, .limit = known, .may_split = false, .is_of_transaction = true};
     if (!is_cut && !batch.has_producer_id()) return std::nullopt;

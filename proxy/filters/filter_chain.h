@@ -43,7 +43,8 @@ class FilterChain {
   // the known topics of `earlier`, which has the same audit level.
   FilterChain(const std::string& cluster, FilterSettings settings, dispatch::Faults& faults,
               const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client = {},
-              const FilterChain* earlier = nullptr, SwitchState switch_state = {});
+              const FilterChain* earlier = nullptr, SwitchState switch_state = {},
+              bool has_own_login = false);
 
   const FilterSettings& settings() const { return settings_; }
 

@@ -22,9 +22,11 @@ using OwnClient = std::function<client::Sender*()>;
 // Any thread. Each lookup is one Metadata request, and returns as Filter::waits() does.
 class TopicLookup : public std::enable_shared_from_this<TopicLookup> {
  public:
-  explicit TopicLookup(OwnClient own_client) : own_client_(std::move(own_client)) {}
+  explicit TopicLookup(OwnClient own_client, bool has_own_login = false)
+      : own_client_(std::move(own_client)), has_own_login_(has_own_login) {}
 
   client::Sender* own_client() const { return own_client_ ? own_client_() : nullptr; }
+  bool has_own_login() const { return has_own_login_; }
   void learn(const Uuid& id, std::string name);
   // Empty for an unknown id.
   std::string upstream_name(const Uuid& id) const;
@@ -47,6 +49,7 @@ class TopicLookup : public std::enable_shared_from_this<TopicLookup> {
             const Resume& resume);
 
   const OwnClient own_client_;
+  const bool has_own_login_;
   mutable Mutex mutex_;
   std::unordered_map<Uuid, std::string> names_ GUARDED_BY(mutex_);  // as in the upstream
 };

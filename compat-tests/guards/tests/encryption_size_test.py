@@ -232,9 +232,33 @@ class Transactions:
         self.insist("EndTxn", {"TransactionalId": self.topic, "ProducerId": self.id, "Committed": commits})
 
 
-@pytest.mark.parametrize("clock", [pytest.param("CreateTime", marks=pytest.mark.quick), "LogAppendTime"])
-def test_a_transaction_repeats_its_batches(proxy, client, name, clock):
-    create(client, name, configs={**SMALL, "message.timestamp.type": clock})
+@pytest.mark.parametrize(("software", "clock"), [("apache-kafka-java", "CreateTime"),
+                                                 ("librdkafka", "LogAppendTime")])
+def test_a_transaction_that_cannot_be_checked_stays_whole(proxy, name, software, clock):
+    with named(proxy.address, software) as client:
+        create(client, name, configs={**SMALL, "message.timestamp.type": clock})
+        producer = Transactions(client, name)
+        producer.begin()
+        assert [producer.write(0, count)["ErrorCode"] for count in (100, 1, 1)] == [TOO_LARGE, 0, 0]
+
+
+def test_a_success_does_not_hide_a_failed_batch(broker, start, name, tmp_path, stack):
+    faults = "faults: [Produce error=REQUEST_TIMED_OUT count=1]"
+    proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
+    with named(proxy.address) as client:
+        create(client, name)
+        producer = Transactions(client, name)
+        producer.begin()
+        assert producer.write(0, 1)["ErrorCode"] == TIMED_OUT
+        with pytest.raises(ConnectionError):
+            producer.write(1, 1)
+    producer.client = stack.enter_context(named(proxy.address))
+    assert [producer.write(first, 1)["BaseOffset"] for first in (0, 1)] == [0, 1]
+
+
+@pytest.mark.quick
+def test_a_transaction_repeats_its_batches(proxy, client, name):
+    create(client, name, configs=SMALL)
     producer = Transactions(client, name)
     for markers, first in enumerate((0, 131)):
         producer.begin()
@@ -246,11 +270,11 @@ def test_a_transaction_repeats_its_batches(proxy, client, name, clock):
 
 
 @pytest.mark.quick
-@pytest.mark.parametrize(("software", "code", "bad"), [
-    ("librdkafka", UNKNOWN_PRODUCER, 20), ("apache-kafka-java", OUT_OF_ORDER, 99)])
-@pytest.mark.parametrize("is_open", [False, True])
-def test_aborted_pieces_do_not_stand_for_new_records(start, name, software, code, bad, is_open):
-    with named(start("first").address, software) as before, named(start("second").address, software) as after:
+@pytest.mark.parametrize(("bad", "case"), [(20, "ended"), (20, "open"), (99, "open"), (20, "failed lookup")])
+def test_aborted_pieces_do_not_stand_for_new_records(broker, start, name, bad, case, tmp_path, stack):
+    faults = "faults: [DescribeProducers disconnect count=1]" if case == "failed lookup" else ""
+    second = start("second", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
+    with named(start("first").address) as before, named(second.address) as after:
         create(before, name, configs={**SMALL, "cleanup.policy": "compact"})
         producer = Transactions(before, name)
         producer.begin()
@@ -258,10 +282,10 @@ def test_aborted_pieces_do_not_stand_for_new_records(start, name, software, code
         producer.end(False)
         producer.client = after
         producer.begin()
-        sizes = [*range(1, 20), 100]  # one is that of the first piece
-        if is_open:
+        sizes = [aborted] if case == "failed lookup" else [100, *range(1, 20)]  # with the first piece's
+        if case == "open":
             assert producer.write(aborted, 1)["ErrorCode"] == 0  # a later batch has overtaken the first
-        assert {producer.write(0, count)["ErrorCode"] for count in sizes} == {code}
+        assert {producer.write(0, count)["ErrorCode"] for count in sizes} == {UNKNOWN_PRODUCER}
 
 
 def test_an_abort_during_a_retry_loses_nothing(broker, start, name, tmp_path, stack):
@@ -367,7 +391,7 @@ def test_a_proxy_that_may_only_write(name, tmp_path, stack):
         transactions = Transactions(client, name)
         transactions.begin()
         assert [transactions.write(0, count)["ErrorCode"] for count in (9000, 1, 1)] == [TOO_LARGE, 0, 0]
-        wait("the remedy is named", lambda: "or give the user of upstream_security" in guard.log())
+        wait("the remedy is named", lambda: "if the user of upstream_security" in guard.log())
 
 
 def test_a_proxy_without_a_login_of_its_own(start, tmp_path, stack):
