@@ -45,6 +45,11 @@ bool for_each_batch(const Buffer& bytes, Visit&& visit) {
   }
 }
 
+std::string producer_in_words(const storage::ProducerEntry& entry) {
+  return concat("epoch ", entry.epoch, ", sequence ", entry.has_batches() ? entry.last_sequence() : -1,
+                ", transaction from ", entry.transaction_first_offset);
+}
+
 }  // namespace
 
 void PartitionModel::writing(const Buffer& bytes, std::int64_t offset, std::int32_t leader_epoch) {
@@ -222,19 +227,26 @@ Verdict PartitionModel::check_producers(const Log& log, const Buffer& bytes) con
     wanted.apply(changes);
     for (const auto& transaction : changes.completed) wanted.complete(transaction);
   });
+  const auto open = replay().open;
   for (const auto& entry : wanted.entries()) {
     const auto known = log.producers().find(entry.producer_id);
     // In a compacted log, the marker that raised the epoch may be removed.
     const bool later = compacted_ && known && known->epoch > entry.epoch;
+    // A power loss can take the marker of a transaction whose first records are deleted. A snapshot then
+    // still has its true start.
+    const bool has_true_start = known && open.contains(entry.producer_id) &&
+                                open.at(entry.producer_id) == known->transaction_first_offset;
     const bool agrees =
-        known &&
-        (later || (known->epoch == entry.epoch &&
-                   (!entry.has_batches() || !known->has_batches() ||
-                    known->last_sequence() == entry.last_sequence()) &&
-                   (compacted_ || known->transaction_first_offset == entry.transaction_first_offset)));
+        known && (later || (known->epoch == entry.epoch &&
+                            (!entry.has_batches() || !known->has_batches() ||
+                             known->last_sequence() == entry.last_sequence()) &&
+                            (compacted_ || has_true_start ||
+                             known->transaction_first_offset == entry.transaction_first_offset)));
     if (!agrees)
-      return violation("ProducersAgree", concat(name_, " has a state of producer ", entry.producer_id,
-                                                " that does not match its records"));
+      return violation(
+          "ProducersAgree",
+          concat(name_, " has a state of producer ", entry.producer_id, " that does not match its records: ",
+                 known ? producer_in_words(*known) : "none", " instead of ", producer_in_words(entry)));
   }
   return std::nullopt;
 }
