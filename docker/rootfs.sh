@@ -118,6 +118,6 @@ for folder in etc/kafka etc/confluent opt/kafka home/appuser var/log/kafka mnt/s
 done
 # A new volume gets the owner and the mode of its folder, and containers may have any user.
 for folder in var/lib/{barnabas,kafka{,/data,/remote},redpanda{,/data}} bitnami{,/kafka,/kafka/data} kafka/data \
-  var/lib/zookeeper/{data,log}; do
+  var/lib/zookeeper/{data,log} var/lib/proxy; do
   install -d -o 1000 -g 1000 -m 777 "$root/$folder"
 done

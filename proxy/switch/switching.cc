@@ -124,7 +124,10 @@ Result<void, std::string> hold_writes(Proxy& proxy, const Proxy::ClusterPtr& clu
   const WriteGate& gate = *cluster->settings().switch_state.gate;
   if (commit_time.count() > 0 && !(gate.pauses_reads && gate.is_closed()))
     if (auto done = let_groups_commit(*cluster, commit_time); !done) return done;
-  if (auto stored = proxy.store_hold(cluster, true); !stored) return stored;
+  if (auto stored = proxy.store_hold(cluster, true); !stored) {
+    if (commit_time.count() > 0 && !gate.is_closed()) (void)release_writes(proxy, cluster);  // ends the pause
+    return stored;
+  }
   switching_logger.info("Holding the writes to ", cluster->settings().name);
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(2);
   if (SharedSwitch* const shared = cluster->shared_switch()) {

@@ -121,6 +121,15 @@ def test_obstacles(proxy, old, new):
     assert "Cannot read the target" in refusal(proxy)
 
 
+def test_a_refused_hold_pauses_no_reader(proxy):
+    wait("the folder is made", lambda: (proxy.folder / "state.json.new").mkdir() is None,
+         despite=(FileExistsError,))
+    assert proxy.ask("PUT", "hold?on=true&commit_seconds=1")[0] == 409
+    assert proxy.course()["reads"] != "paused"
+    assert read_all(at(proxy))
+    (proxy.folder / "state.json.new").rmdir()
+
+
 def test_a_forced_switch_fails_an_open_transaction(proxy, old, new):
     producer = Producer(at(proxy) | {"transactional.id": "open"})
     producer.init_transactions(30)
