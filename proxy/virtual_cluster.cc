@@ -9,6 +9,14 @@
 namespace barnabas::proxy {
 namespace {
 
+OwnLogin own_login_of(const ClusterSettings& settings, const ClusterSecurity& security) {
+  if (security.upstream && security.upstream->begin_login) return OwnLogin::kPresent;
+  return settings.upstream_identities.empty() ? OwnLogin::kNone : OwnLogin::kMissing;
+}
+
+}  // namespace
+namespace {
+
 constexpr std::chrono::milliseconds kVersionsTimeout(10'000);  // includes connecting
 
 }  // namespace
@@ -28,7 +36,7 @@ VirtualCluster::VirtualCluster(ClusterSettings settings, ClusterSecurity securit
             const MutexLock lock(mutex_);
             return started_ ? upstream_.get() : nullptr;
           },
-          nullptr, settings_.switch_state, security_.upstream && security_.upstream->begin_login)),
+          nullptr, settings_.switch_state, own_login_of(settings_, security_))),
       brokers_(
           settings_, *resources.clock, [this](std::uint16_t port) { return open_broker(port); },
           std::move(changed)),

@@ -140,12 +140,13 @@ bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
   }
   StoredRecords& stored = batch.stored;
   if (code == ErrorCode::kMessageTooLarge && batch.cutter && batch.is_whole) return true;
-  if (batch.sought.is_of_transaction && batch.found && !may_succeed_later(*batch.found)) {
-    if (!*batch.found || (code != ErrorCode::kNone && failed_batches().demands_abort(batch.sought))) {
+  if (batch.sought.is_of_transaction) {
+    const bool has_failed_check = batch.found && !*batch.found && !may_succeed_later(*batch.found);
+    if (has_failed_check || failed_batches().demands_abort(batch.sought)) {
       force_new_epoch(batch.sought, answer);
       return false;
     }
-    if (code == ErrorCode::kNone) batch.found.reset();
+    if (code == ErrorCode::kNone && batch.found && *batch.found) batch.found.reset();
   }
   const SearchOutcome found = batch.found.value_or(unexpected(SearchFailure::kLasting));
   // Without a limit, the proxy's own client may never have worked.

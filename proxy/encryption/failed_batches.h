@@ -16,11 +16,11 @@ class FailedBatches {
   // batches, although an aborted transaction may have filled their sequences.
   bool note_answer(const SoughtBatch& batch, bool is_stored) {
     follow(batch);
-    if (demands_abort_) return true;
     const auto first = sequences_.try_emplace({batch.topic, batch.partition}, batch.sequence).first;
     if (!is_stored) return sequences_.size() <= kMaxPartitions;
     return sequence_distance(sequences_.extract(first).mapped(), batch.sequence) <= 0;
   }
+  // All later batches of the epoch must fail, too.
   void demand_abort(const SoughtBatch& batch) {
     follow(batch);
     demands_abort_ = true;

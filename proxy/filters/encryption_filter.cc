@@ -203,8 +203,9 @@ class EncryptionFilter final : public Filter {
     if (batch.has_producer_id() && may_reuse_sequences(*context.client, is_of_transaction))
       return EncryptedWrite::Plan{.topic = topic, .limit = known, .may_split = false};
     // Brokers that demand a login just close the connection. Any other silence may pass, and the check stays.
-    const bool lacks_login =
-        !topics_.has_own_login() && context.client->lasting_notes->find<BrokerLogin>() != nullptr;
+    const bool lacks_login = topics_.own_login() == OwnLogin::kMissing ||
+                             (topics_.own_login() == OwnLogin::kNone &&
+                              context.client->lasting_notes->find<BrokerLogin>() != nullptr);
     if (is_of_transaction && !limits_->allows_transactions(topic).value_or(!lacks_login))
       return EncryptedWrite::Plan{
           .topic = topic, .limit = known, .may_split = false, .is_of_transaction = true};

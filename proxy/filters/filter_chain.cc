@@ -57,14 +57,14 @@ bool needs_broker(Message& response) {
 
 FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, dispatch::Faults& faults,
                          const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client,
-                         const FilterChain* earlier, SwitchState switch_state, bool has_own_login)
+                         const FilterChain* earlier, SwitchState switch_state, OwnLogin own_login)
     : settings_(std::move(settings)),
       switch_state_(std::move(switch_state)),
       faults_(faults),
       traces_(traces),
       audit_(earlier != nullptr ? earlier->audit_ : std::make_shared<Audit>(cluster, settings_.audit, clock)),
       topics_(earlier != nullptr ? earlier->topics_
-                                 : std::make_shared<TopicLookup>(std::move(own_client), has_own_login)),
+                                 : std::make_shared<TopicLookup>(std::move(own_client), own_login)),
       timeline_(earlier != nullptr ? earlier->timeline_ : std::make_shared<Timeline>()),
       is_configured_(settings_.reads_requests() || !settings_.limits.empty() || switch_state_.gate) {
   const bool has_rules = !settings_.access.empty();

@@ -44,7 +44,7 @@ class FilterChain {
   FilterChain(const std::string& cluster, FilterSettings settings, dispatch::Faults& faults,
               const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client = {},
               const FilterChain* earlier = nullptr, SwitchState switch_state = {},
-              bool has_own_login = false);
+              OwnLogin own_login = OwnLogin::kNone);
 
   const FilterSettings& settings() const { return settings_; }
 

@@ -285,7 +285,10 @@ def test_aborted_pieces_do_not_stand_for_new_records(broker, start, name, bad, c
         sizes = [aborted] if case == "failed lookup" else [100, *range(1, 20)]  # with the first piece's
         if case == "open":
             assert producer.write(aborted, 1)["ErrorCode"] == 0  # a later batch has overtaken the first
-        assert {producer.write(0, count)["ErrorCode"] for count in sizes} == {UNKNOWN_PRODUCER}
+        for count in sizes:
+            producer.client = stack.enter_context(named(second.address))
+            assert producer.write(0, count)["ErrorCode"] == UNKNOWN_PRODUCER, count
+        assert producer.write(aborted, 1)["ErrorCode"] == UNKNOWN_PRODUCER
 
 
 def test_an_abort_during_a_retry_loses_nothing(broker, start, name, tmp_path, stack):
@@ -414,6 +417,20 @@ def test_a_proxy_without_a_login_of_its_own(start, tmp_path, stack):
         producer.produce("a", bytes(1000), on_delivery=lambda error, _: failures.append(error))
     producer.flush(60)
     assert failures == [None] * 4000
+
+
+def test_a_proxy_that_logs_in_only_for_its_clients(start, name, tmp_path, stack):
+    upstream = broker_kind(False)(tmp_path / "broker", {"transaction.state.log.num.partitions": 1})
+    Security(tmp_path, "SASL_PLAINTEXT").secure(upstream)
+    (tmp_path / "alice").write_text(
+        "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=org.apache.kafka.common."
+        f'security.plain.PlainLoginModule required username="alice" password="{USERS["alice"]}";\n')
+    proxy = start("first", f'upstream_identities: ["*={tmp_path}/alice"]', stack.enter_context(upstream))
+    with named(proxy.address) as client:
+        create(client, name)
+        producer = Transactions(client, name)
+        producer.begin()
+        assert [producer.write(0, 1)["ErrorCode"] for _ in range(2)] == [0, 0]
 
 
 def test_the_second_cluster_gets_all_pieces(start, name, tmp_path):
