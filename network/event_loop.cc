@@ -15,13 +15,16 @@
 
 #include "common/assert.h"
 #include "common/logging.h"
+#include "common/monitoring/metrics.h"
 #include "common/resources/executor.h"
+#include "network/loop_pauses.h"
 #include "network/slab_pool.h"
 
 namespace barnabas::network {
 namespace {
 
 thread_local const EventLoop* running_loop = nullptr;
+thread_local std::shared_ptr<Summary>* pauses_of_running_loop = nullptr;
 
 constexpr int kEventsPerRound = 128;
 constexpr std::int64_t kNanosecondsInSecond = 1'000'000'000;
@@ -73,10 +76,13 @@ void EventLoop::run() {
   running_loop = this;
   std::array<epoll_event, kEventsPerRound> events;
   std::vector<Task> tasks;
+  std::shared_ptr<Summary> pauses;
+  pauses_of_running_loop = &pauses;
   while (!stopping_) {
     const int count = ::epoll_wait(epoll_.get(), events.data(), kEventsPerRound, may_sleep() ? -1 : 0);
     ASSERT(count >= 0 || errno == EINTR);
     sleeps_.store(false, std::memory_order_relaxed);
+    const std::int64_t began_ns = pauses ? now_ns() : -1;
     for (ready_ = std::span(events).first(static_cast<std::size_t>(std::max(count, 0))); !ready_.empty();
          ready_ = ready_.subspan(1)) {
       void* const source = ready_.front().data.ptr;
@@ -92,7 +98,9 @@ void EventLoop::run() {
     for (Task& task : tasks)
       if (!stopping_) std::exchange(task, nullptr)();
     tasks.clear();
+    if (began_ns >= 0) pauses->record((now_ns() - began_ns) / 1000);
   }
+  pauses_of_running_loop = nullptr;
   running_loop = nullptr;
   timespec used{};
   ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
@@ -211,6 +219,12 @@ void EventLoop::stop() {
   dropped.clear();
   const MutexLock lock(timer_mutex_);
   dropped = timers_.clear();
+}
+
+std::shared_ptr<const Summary> measure_pauses(EventLoop& loop) {
+  auto pauses = std::make_shared<Summary>(1e-6);
+  loop.post([pauses] { *pauses_of_running_loop = pauses; });
+  return pauses;
 }
 
 Watch::Watch(EventLoop& loop, int fd) : loop_(loop), fd_(fd) {

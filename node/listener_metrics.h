@@ -21,11 +21,13 @@ class ListenerMetrics {
                   const network::IoThreads& threads, const Clock& clock);
 
  private:
+  void measure_new_threads();
   void write(MetricsWriter& writer);
 
   const ChangingListeners& listeners_;
   const network::IoThreads& threads_;
-  IdleShare idle_;  // guarded by the registry's lock
+  IdleShare idle_;                                      // guarded by the registry's lock
+  std::vector<std::shared_ptr<const Summary>> pauses_;  // likewise; by thread
   MetricsRegistration registration_;
 };
 

@@ -7,7 +7,9 @@
 #include <set>
 #include <thread>
 
+#include "common/monitoring/metrics.h"
 #include "network/event_loop.h"
+#include "network/loop_pauses.h"
 
 namespace barnabas::network {
 namespace {
@@ -31,6 +33,20 @@ TEST(IoThreads, TimerStartedOnALoopFiresOnThatLoop) {
     });
     EXPECT_TRUE(same.get_future().get());
   }
+}
+
+TEST(IoThreads, ATaskThatBlocksCountsAsAPause) {
+  IoThreads threads({.threads = 1});
+  const auto pauses = measure_pauses(*threads.shared_loop(0));
+  std::promise<void> done;
+  const auto block = [&] {
+    std::this_thread::sleep_for(milliseconds(50));  // the time to be measured
+    done.set_value();
+  };
+  threads.post(0, [&] { threads.post(0, block); });
+  done.get_future().get();
+  threads.stop();
+  EXPECT_GT(pauses->quantile(1), 0.045);
 }
 
 TEST(IoThreads, EarlierDeadlineFiresFirst) {
