@@ -17,14 +17,12 @@
 #include "common/logging.h"
 #include "common/monitoring/metrics.h"
 #include "common/resources/executor.h"
-#include "network/loop_pauses.h"
 #include "network/slab_pool.h"
 
 namespace barnabas::network {
 namespace {
 
 thread_local const EventLoop* running_loop = nullptr;
-thread_local std::shared_ptr<Summary>* pauses_of_running_loop = nullptr;
 
 constexpr int kEventsPerRound = 128;
 constexpr std::int64_t kNanosecondsInSecond = 1'000'000'000;
@@ -76,13 +74,11 @@ void EventLoop::run() {
   running_loop = this;
   std::array<epoll_event, kEventsPerRound> events;
   std::vector<Task> tasks;
-  std::shared_ptr<Summary> pauses;
-  pauses_of_running_loop = &pauses;
   while (!stopping_) {
     const int count = ::epoll_wait(epoll_.get(), events.data(), kEventsPerRound, may_sleep() ? -1 : 0);
     ASSERT(count >= 0 || errno == EINTR);
     sleeps_.store(false, std::memory_order_relaxed);
-    const std::int64_t began_ns = pauses ? now_ns() : -1;
+    const std::int64_t began_ns = pauses_ ? now_ns() : -1;
     for (ready_ = std::span(events).first(static_cast<std::size_t>(std::max(count, 0))); !ready_.empty();
          ready_ = ready_.subspan(1)) {
       void* const source = ready_.front().data.ptr;
@@ -98,9 +94,8 @@ void EventLoop::run() {
     for (Task& task : tasks)
       if (!stopping_) std::exchange(task, nullptr)();
     tasks.clear();
-    if (began_ns >= 0) pauses->record((now_ns() - began_ns) / 1000);
+    if (began_ns >= 0) pauses_->record((now_ns() - began_ns) / 1000);
   }
-  pauses_of_running_loop = nullptr;
   running_loop = nullptr;
   timespec used{};
   ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
@@ -221,9 +216,9 @@ void EventLoop::stop() {
   dropped = timers_.clear();
 }
 
-std::shared_ptr<const Summary> measure_pauses(EventLoop& loop) {
+std::shared_ptr<const Summary> EventLoop::measure_pauses() {
   auto pauses = std::make_shared<Summary>(1e-6);
-  loop.post([pauses] { *pauses_of_running_loop = pauses; });
+  post([this, pauses] { pauses_ = pauses; });
   return pauses;
 }
 

@@ -18,6 +18,10 @@
 #include "network/timer_queue.h"
 #include "network/unique_socket.h"
 
+namespace barnabas {
+class Summary;
+}  // namespace barnabas
+
 namespace barnabas::network {
 
 class SlabPool;
@@ -54,6 +58,9 @@ class EventLoop {
   static std::uint8_t index_of(TimerId timer) { return static_cast<std::uint8_t>(timer >> 56); }
   const std::shared_ptr<SlabPool>& slabs() const { return slabs_; }
   double cpu_seconds() const;
+  // Returns the seconds of each later round, in which the loop does not look at its sockets. It fills only
+  // the latest summary. Any thread.
+  std::shared_ptr<const Summary> measure_pauses();
 
   // Ends the thread and drops queued tasks and timers. Not from the loop's thread. Idempotent.
   void stop();
@@ -82,6 +89,7 @@ class EventLoop {
   std::unordered_set<Watch*> watches_;  // the loop's thread only; empty after stop()
   std::deque<Task> slow_;               // likewise
   std::span<epoll_event> ready_;        // likewise: the current event and the rest of its round
+  std::shared_ptr<Summary> pauses_;     // likewise; may be null
   Mutex timer_mutex_;
   TimerQueue timers_ GUARDED_BY(timer_mutex_);
   std::int64_t armed_ns_ GUARDED_BY(timer_mutex_) = INT64_MAX;  // when the thread wakes for timers

@@ -3,8 +3,8 @@
 #include <string>
 
 #include "common/strings/text.h"
+#include "network/event_loop.h"
 #include "network/io_threads.h"
-#include "network/loop_pauses.h"
 #include "node/changing_listeners.h"
 
 namespace barnabas::node {
@@ -22,7 +22,7 @@ ListenerMetrics::ListenerMetrics(MetricsRegistry& registry, const ChangingListen
 
 void ListenerMetrics::measure_new_threads() {
   while (pauses_.size() < threads_.size())
-    pauses_.push_back(network::measure_pauses(*threads_.shared_loop(pauses_.size())));
+    pauses_.push_back(threads_.shared_loop(pauses_.size())->measure_pauses());
 }
 
 void ListenerMetrics::write(MetricsWriter& writer) {

@@ -9,7 +9,6 @@
 
 #include "common/monitoring/metrics.h"
 #include "network/event_loop.h"
-#include "network/loop_pauses.h"
 
 namespace barnabas::network {
 namespace {
@@ -37,7 +36,7 @@ TEST(IoThreads, TimerStartedOnALoopFiresOnThatLoop) {
 
 TEST(IoThreads, ATaskThatBlocksCountsAsAPause) {
   IoThreads threads({.threads = 1});
-  const auto pauses = measure_pauses(*threads.shared_loop(0));
+  const auto pauses = threads.shared_loop(0)->measure_pauses();
   std::promise<void> done;
   const auto block = [&] {
     std::this_thread::sleep_for(milliseconds(50));  // the time to be measured
