@@ -11,7 +11,10 @@ namespace {
 
 OwnLogin own_login_of(const ClusterSettings& settings, const ClusterSecurity& security) {
   if (security.upstream && security.upstream->begin_login) return OwnLogin::kPresent;
-  return settings.upstream_identities.empty() ? OwnLogin::kNone : OwnLogin::kMissing;
+  // Brokers refuse a missing certificate with a definite error.
+  const bool has_only_tls =
+      security.upstream && security.upstream->make_transport && !security.identities_use_sasl;
+  return settings.upstream_identities.empty() || has_only_tls ? OwnLogin::kNone : OwnLogin::kMissing;
 }
 
 }  // namespace

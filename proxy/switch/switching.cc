@@ -125,8 +125,11 @@ Result<void, std::string> hold_writes(Proxy& proxy, const Proxy::ClusterPtr& clu
   if (commit_time.count() > 0 && !(gate.pauses_reads && gate.is_closed()))
     if (auto done = let_groups_commit(*cluster, commit_time); !done) return done;
   if (auto stored = proxy.store_hold(cluster, true); !stored) {
-    if (commit_time.count() > 0 && !gate.is_closed()) (void)release_writes(proxy, cluster);  // ends the pause
-    return stored;
+    if (commit_time.count() == 0 || gate.is_closed()) return stored;
+    (void)release_writes(proxy, cluster);  // ends the pause even if the state file cannot be written
+    if (!gate.pauses_reads && !cluster->is_stopped()) return stored;
+    return unexpected(
+        concat(stored.error(), " (Reads may still be paused. Repeat the hold, or release it.)"));
   }
   switching_logger.info("Holding the writes to ", cluster->settings().name);
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(2);
