@@ -132,6 +132,7 @@ class Broker:
         self.launch()
         try:
             self.wait_open()
+            self.wait_http()
         except BaseException:  # such as Ctrl-C, before the caller owns the process
             self.kill()
             raise
@@ -151,6 +152,19 @@ class Broker:
                 self.stop()
                 raise AssertionError(f"{self.name} did not start (code {self.process.returncode}):\n{tail}")
             time.sleep(0.02)
+
+    def wait_http(self) -> None:
+        """The HTTP port opens a moment after Kafka's. Some tests keep it shut, so the wait does not fail."""
+        is_usual = self.settings.get("admin.listeners") == f"http://127.0.0.1:{self.admin_port}"
+        if not is_usual or self.command()[1:] != ["server", self.config]:
+            return
+        deadline = time.monotonic() + 2
+        while self.runs() and time.monotonic() < deadline:
+            with socket.socket() as probe:
+                probe.settimeout(1)
+                if probe.connect_ex(("127.0.0.1", self.admin_port)) == 0:
+                    return
+            time.sleep(0.005)
 
     @property
     def process(self) -> subprocess.Popen[bytes]:
