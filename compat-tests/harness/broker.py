@@ -156,7 +156,7 @@ class Broker:
     def wait_http(self) -> None:
         """The HTTP port opens a moment after Kafka's. Some tests keep it shut, so the wait does not fail."""
         is_usual = self.settings.get("admin.listeners") == f"http://127.0.0.1:{self.admin_port}"
-        if not is_usual or self.command()[1:] != ["server", self.config]:
+        if not is_usual or self.process.args != [self.binary, "server", self.config]:
             return
         deadline = time.monotonic() + 2
         while self.runs() and time.monotonic() < deadline:
