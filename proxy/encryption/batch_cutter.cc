@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "proxy/encryption/batch_search.h"
 #include "records/batch_builder.h"
 
 namespace barnabas::proxy {
@@ -28,9 +29,7 @@ Buffer BatchCutter::cut(std::int32_t first) {
   options.producer_id = batch_.producer_id();
   options.producer_epoch = batch_.producer_epoch();
   options.transactional = batch_.is_transactional();
-  if (batch_.base_sequence() >= 0)
-    options.base_sequence =
-        static_cast<std::int32_t>((std::int64_t{batch_.base_sequence()} + first) & INT32_MAX);
+  if (batch_.base_sequence() >= 0) options.base_sequence = sequence_after(batch_.base_sequence(), first);
   records::BatchBuilder piece(options);
   while (record_ != nullptr && (piece.empty() || fits_after(piece.uncompressed_size()))) {
     piece.add_copy(index_++ - first, walk_->timestamp(), *record_);

@@ -13,6 +13,7 @@
 #include "protocol/messages/list_offsets_response.h"
 #include "protocol/messages/metadata_request.h"
 #include "protocol/messages/metadata_response.h"
+#include "proxy/filters/allowance.h"
 #include "records/batch.h"
 
 namespace barnabas::proxy {
@@ -35,7 +36,7 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
  private:
   static constexpr std::int16_t kLastVersionWithNames = 12;
   static constexpr std::int32_t kFetchBytes = 1 << 20;
-  static constexpr std::size_t kMaxReadBytes = std::size_t{1} << 30;
+  static constexpr std::size_t kMaxReadBytes = std::size_t{1} << 30, kMaxKeptBytes = 2 * kMaxUnpackedBytes;
 
   template <class Request, class Response>
   void ask(Request request, void (BatchSearch::*take)(const Response&)) {
@@ -56,7 +57,7 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
     done_(unexpected(may_pass ? SearchFailure::kTemporary : SearchFailure::kLasting));
   }
 
-  void fail_as_ended() { done_(unexpected(SearchFailure::kEndedTransaction)); }
+  void fail_as_other() { done_(unexpected(SearchFailure::kOtherRecords)); }
 
   // The first of `items`. Null if the search has failed instead.
   template <class Item>
@@ -97,11 +98,13 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
       return one.producer_id == batch_.producer && one.producer_epoch == batch_.epoch &&
              one.last_sequence >= 0 && distance_to(one.last_sequence) >= 0;
     });
-    if (writer == partition->active_producers.end()) return known_offset_ ? fail_as_ended() : finish();
+    if (writer == partition->active_producers.end()) return known_offset_ ? fail_as_other() : finish();
     if (batch_.is_of_transaction) transaction_start_ = writer->current_txn_start_offset;
-    if (transaction_start_ < 0) return fail_as_ended();
-    if (known_offset_) return *known_offset_ < transaction_start_ ? fail_as_ended() : finish();
-    ask_offset(-2, &BatchSearch::take_start);
+    if (transaction_start_ < 0) return fail_as_other();
+    if (!known_offset_) return ask_offset(-2, &BatchSearch::take_start);
+    log_start_ = from_ = next_ = *known_offset_;
+    until_ = next_ + 1;
+    read_on();
   }
 
   void ask_offset(std::int64_t which, void (BatchSearch::*take)(const protocol::ListOffsetsResponse&)) {
@@ -140,7 +143,7 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
     auto& partition = request.topics[0].partitions.emplace_back();
     partition.partition = batch_.partition;
     partition.fetch_offset = next_;
-    partition.partition_max_bytes = kFetchBytes;
+    partition.partition_max_bytes = known_offset_ ? 1 : kFetchBytes;
     ask(std::move(request), &BatchSearch::take_records);
   }
 
@@ -154,23 +157,30 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
       if (one.is_control() || one.producer_id() != batch_.producer || one.producer_epoch() != batch_.epoch)
         continue;
       const std::int32_t first = distance_to(one.base_sequence());
-      if (one.base_offset() < transaction_start_ && first >= -one.last_offset_delta()) return fail_as_ended();
-      const bool is_stamped = one.timestamp_type() == records::TimestampType::kLogAppendTime;
+      if (one.base_offset() < transaction_start_ && first >= -one.last_offset_delta()) return fail_as_other();
       has_reached_batch_ |= first <= 0;
-      if (first >= 0 && one.last_offset_delta() < batch_.count - first)
-        pieces_[first] = {one.last_offset_delta() + 1, one.base_offset(),
-                          is_stamped ? one.max_timestamp() : -1};
+      if (first < 0 || one.last_offset_delta() >= batch_.count - first) continue;
+      pieces_[first].assign(one.bytes().begin(), one.bytes().end());
+      kept_bytes_ += one.bytes().size();
     }
     if (next_ <= asked) return fail(true);
     read_bytes_ += splitter.position();
+    if (kept_bytes_ > kMaxKeptBytes) return fail(false);
     read_on();
   }
 
   void finish() {
-    StoredRecords stored;
-    for (const auto& [first, piece] : pieces_)
-      if (first == stored.count) stored.add(piece);
-    done_(stored);
+    FoundPieces found;
+    for (auto& [first, bytes] : pieces_) {
+      if (first != found.records.count) continue;
+      const records::BatchView piece(bytes);
+      const bool is_stamped = piece.timestamp_type() == records::TimestampType::kLogAppendTime;
+      found.records.add(
+          {piece.last_offset_delta() + 1, piece.base_offset(), is_stamped ? piece.max_timestamp() : -1});
+      found.batches.push_back(std::move(bytes));
+    }
+    if (known_offset_ && found.records.count != batch_.count) return fail(false);
+    done_(std::move(found));
   }
 
   client::Sender& sender_;
@@ -180,9 +190,9 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
   std::optional<std::int64_t> known_offset_;
   std::int64_t transaction_start_ = 0, log_start_ = 0, log_end_ = 0;
   std::int64_t from_ = 0, next_ = 0, until_ = 0;  // the window
-  std::size_t read_bytes_ = 0;
+  std::size_t read_bytes_ = 0, kept_bytes_ = 0;
   bool has_reached_batch_ = false;
-  std::map<std::int32_t, StoredRecords> pieces_;  // by the index of their first record in the batch
+  std::map<std::int32_t, Buffer> pieces_;  // by the index of their first record in the batch
 };
 
 }  // namespace
@@ -191,8 +201,8 @@ void search_batch(client::Sender& sender, SoughtBatch batch, std::function<void(
   std::make_shared<BatchSearch>(sender, std::move(batch), std::move(done))->begin(std::nullopt);
 }
 
-void confirm_transaction(client::Sender& sender, SoughtBatch batch, std::int64_t offset,
-                         std::function<void(SearchOutcome)> done) {
+void read_batch(client::Sender& sender, SoughtBatch batch, std::int64_t offset,
+                std::function<void(SearchOutcome)> done) {
   std::make_shared<BatchSearch>(sender, std::move(batch), std::move(done))->begin(offset);
 }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "client/sender.h"
 
@@ -12,6 +13,10 @@ namespace barnabas::proxy {
 // Negative if `to` is earlier. Sequences have 31 bits and wrap.
 inline std::int32_t sequence_distance(std::int32_t from, std::int32_t to) {
   return static_cast<std::int32_t>((std::int64_t{to} - from) * 2) / 2;
+}
+
+inline std::int32_t sequence_after(std::int32_t first, std::int32_t count) {
+  return static_cast<std::int32_t>((std::int64_t{first} + count) & INT32_MAX);
 }
 
 // As the upstream knows it.
@@ -42,14 +47,19 @@ enum class SearchFailure : std::uint8_t {
   kNoContact,
   kTemporary,
   kLasting,
-  kEndedTransaction  // the records with these sequences do not belong to the open transaction
+  kOtherRecords  // have these sequences, for example those of an ended transaction
 };
-using SearchOutcome = Result<StoredRecords, SearchFailure>;
+
+struct FoundPieces {
+  StoredRecords records;
+  std::vector<Buffer> batches;  // as in the log, in the order of their sequences
+};
+using SearchOutcome = Result<FoundPieces, SearchFailure>;
 
 // Counts only replicated records. Calls `done` once, on the sender's thread.
 void search_batch(client::Sender& sender, SoughtBatch batch, std::function<void(SearchOutcome)> done);
-// The same without reading the log: succeeds if the offset lies in the producer's open transaction.
-void confirm_transaction(client::Sender& sender, SoughtBatch batch, std::int64_t offset,
-                         std::function<void(SearchOutcome)> done);
+// The same for a batch that the broker has acknowledged with this offset.
+void read_batch(client::Sender& sender, SoughtBatch batch, std::int64_t offset,
+                std::function<void(SearchOutcome)> done);
 
 }  // namespace barnabas::proxy

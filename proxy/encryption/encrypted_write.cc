@@ -5,6 +5,7 @@
 
 #include "common/logging.h"
 #include "common/once_a_second.h"
+#include "proxy/encryption/log_ends.h"
 #include "proxy/encryption/size_limits.h"
 
 namespace barnabas::proxy {
@@ -14,19 +15,24 @@ using protocol::ErrorCode;
 
 const Logger write_logger("proxy.Encryption");
 
-void warn_of_whole_batch(const SoughtBatch& batch) {
+void warn_of_whole_batch(const SoughtBatch& batch, bool needs_rights) {
   static OnceASecond warning;
   if (!warning.is_due()) return;
   write_logger.warn("An encrypted batch for ", batch.topic,
-                    " is too large, and the proxy cannot safely split the batches of its producer. "
-                    "Use smaller batches or a larger max.message.bytes",
-                    batch.is_of_transaction ? ". The proxy splits them only in topics with CreateTime, and "
-                                              "if the user of upstream_security has DescribeConfigs and Read"
-                                            : "");
+                    " is too large, and the proxy cannot safely split the batches of its producer. ",
+                    needs_rights ? "Give the user of upstream_security Read on the topic, or use" : "Use",
+                    " smaller batches or a larger max.message.bytes");
 }
 
-bool may_succeed_later(const SearchOutcome& found) {
-  return !found && (found.error() == SearchFailure::kNoContact || found.error() == SearchFailure::kTemporary);
+bool may_pass(SearchFailure failure) {
+  return failure == SearchFailure::kNoContact || failure == SearchFailure::kTemporary;
+}
+
+template <class Answer>
+void refuse_batch(Answer& answer, ErrorCode code, std::string_view message) {
+  answer.error_code = protocol::wire(code);
+  answer.error_message = message;
+  answer.base_offset = -1;
 }
 
 bool has_failed_partition(const protocol::ProduceResponse& response) {
@@ -65,7 +71,8 @@ void EncryptedWrite::begin(Message& request) {
                       .is_of_transaction = plan.is_of_transaction};
       if (version_ >= kFirstWithIds && name.id != nullptr) batch.topic_id = *name.id;
       batch.plain = std::move(plan.plain);
-      batch.may_split = plan.may_split;
+      batch.splitting = plan.splitting;
+      if (plan.splitting == Splitting::kChecked) batch.whole = batch.piece = *payload;
       batch.has_limit = plan.limit.has_value();
       batch.sent = whole.count();
       if (!plan.is_cut) return;
@@ -88,81 +95,119 @@ void EncryptedWrite::note_sent(ByteView frame) {
   request_.message.topic_data.clear();
 }
 
+SoughtBatch EncryptedWrite::Batch::sent_records() const {
+  SoughtBatch records = sought;
+  records.sequence = sequence_after(sought.sequence, stored.count);
+  records.count = sent;
+  return records;
+}
+
 Payload EncryptedWrite::next_piece(Batch& batch) {
-  Buffer piece = batch.cutter->cut(batch.stored.count);
+  Payload piece = Payload::own(batch.cutter->cut(batch.stored.count));
   batch.is_whole = false;
-  batch.sent = records::BatchView(piece).count();
-  return Payload::own(std::move(piece));
+  batch.sent = records::BatchView(piece.contiguous()).count();
+  if (batch.splitting == Splitting::kChecked) batch.piece = piece;
+  return piece;
 }
 
-EncryptedWrite::Answer* EncryptedWrite::answer_for(const Batch& batch, protocol::ProduceResponse& response) {
-  for (auto& topic : response.responses) {
-    if (batch.topic_id.is_zero() ? topic.name != batch.sought.topic : topic.topic_id != batch.topic_id)
-      continue;
-    const auto found = std::ranges::find(topic.partition_responses, batch.sought.partition, &Answer::index);
-    if (found != topic.partition_responses.end()) return &*found;
+std::vector<EncryptedWrite::Answer*> EncryptedWrite::answers_in(protocol::ProduceResponse& response) const {
+  std::map<std::tuple<Uuid, std::string_view, std::int32_t>, Answer*> by_partition;
+  for (auto& topic : response.responses)
+    for (Answer& answer : topic.partition_responses)
+      by_partition.try_emplace({topic.topic_id, topic.name, answer.index}, &answer);
+  std::vector<Answer*> answers;
+  for (const Batch& batch : batches_) {
+    const std::string_view name = batch.topic_id.is_zero() ? batch.sought.topic : std::string_view();
+    answers.push_back(by_partition[{batch.topic_id, name, batch.sought.partition}]);
   }
-  return nullptr;
+  return answers;
 }
 
-bool EncryptedWrite::searches(protocol::ProduceResponse& response, const Resume& resume) {
+// A broker gives the time of a duplicate even if the topic has no LogAppendTime.
+bool EncryptedWrite::may_be_duplicate(Batch& batch, const Answer& answer) const {
+  if (batch.splitting != Splitting::kChecked || batch.is_appended) return false;
+  const bool is_stamped = answer.log_append_time_ms >= 0;
+  const bool continues = client_.lasting_notes->get<LogEnds>().take(batch.sent_records(), is_stamped);
+  batch.is_appended = answer.error_code == 0 && (continues || (batch.is_whole && !is_stamped));
+  return answer.error_code == 0 && !*batch.is_appended;
+}
+
+bool EncryptedWrite::searches(const std::vector<Answer*>& answers, const Resume& resume) {
   bool has_begun = false;
-  for (Batch& batch : batches_) {
-    if (batch.sent == 0 || !batch.may_split || batch.found || own_client_ == nullptr) continue;
-    const Answer& answer = *answer_for(batch, response);
-    // A broker gives the time of a duplicate even if the topic has no LogAppendTime.
-    const bool may_be_aborted = batch.sought.is_of_transaction && answer.error_code == 0 &&
-                                batch.stored.count == 0 &&
-                                (!batch.is_whole || answer.log_append_time_ms >= 0);
-    if (!may_be_aborted && answer.error_code != protocol::wire(ErrorCode::kOutOfOrderSequenceNumber))
-      continue;
-    has_begun = true;
-    ++searches_;
-    const auto done = [self = shared_from_this(), &batch, resume](SearchOutcome found) {
-      batch.found = found;
-      if (--self->searches_ == 0) resume();
-    };
-    if (!may_be_aborted) {
-      search_batch(*own_client_, batch.sought, done);
-      break;  // one at a time, because it reads the log
+  for (std::size_t index = 0; index < batches_.size(); ++index) {
+    Batch& batch = batches_[index];
+    if (batch.sent == 0 || !batch.may_split() || batch.found || own_client_ == nullptr) continue;
+    Answer& answer = *answers[index];
+    if (may_be_duplicate(batch, answer)) {
+      has_begun = true;
+      search(batch, answer.base_offset, resume);
+    } else if (answer.error_code == protocol::wire(ErrorCode::kOutOfOrderSequenceNumber)) {
+      search(batch, std::nullopt, resume);
+      return true;  // one at a time, because it may read much of the log
     }
-    confirm_transaction(*own_client_, batch.sought, answer.base_offset, done);
   }
   return has_begun;
 }
 
-bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
-  const std::int32_t sent = std::exchange(batch.sent, 0), count = batch.sought.count;
-  const ErrorCode code = protocol::error_from_wire(answer.error_code);
-  if (!batch.may_split) {
-    if (code == ErrorCode::kMessageTooLarge) warn_of_whole_batch(batch.sought);
+void EncryptedWrite::search(Batch& batch, std::optional<std::int64_t> offset, const Resume& resume) {
+  ++searches_;
+  const auto end = [self = shared_from_this(), &batch, resume](Found found) {
+    batch.found = found;
+    if (--self->searches_ == 0) resume();
+  };
+  const auto done = [this, &batch, end, sent = offset ? batch.piece : batch.whole](SearchOutcome found) {
+    if (!found) return end(unexpected(found.error()));
+    if (batch.splitting != Splitting::kChecked || found->batches.empty()) return end(found->records);
+    check_->compare(sent, std::move(found->batches), [&batch, end, records = found->records](Likeness is) {
+      if (is == Likeness::kUnknown) return end(unexpected(SearchFailure::kTemporary));
+      if (is == Likeness::kOther) return end(unexpected(SearchFailure::kOtherRecords));
+      batch.is_appended = is == Likeness::kSameWrite;
+      end(records);
+    });
+  };
+  if (offset)
+    read_batch(*own_client_, batch.sent_records(), *offset, done);
+  else
+    search_batch(*own_client_, batch.sought, done);
+}
+
+bool EncryptedWrite::passes_check(Batch& batch, Answer& answer) const {
+  const bool is_appended = std::exchange(batch.is_appended, std::nullopt).value_or(false);
+  if ((batch.found && !*batch.found && !may_pass(batch.found->error())) ||
+      failed_batches().demands_abort(batch.sought)) {
+    demand_new_epoch(batch.sought, answer);
     return false;
   }
+  if (answer.error_code != 0) return true;
+  if (is_appended)
+    client_.lasting_notes->get<LogEnds>().note_append(batch.sent_records(), answer.log_append_time_ms >= 0);
+  if (batch.found && *batch.found) batch.found.reset();
+  return true;
+}
+
+bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
+  const bool is_checked = batch.splitting == Splitting::kChecked;
+  const bool is_refused = is_checked && !passes_check(batch, answer);
+  const std::int32_t sent = std::exchange(batch.sent, 0), count = batch.sought.count;
+  const ErrorCode code = protocol::error_from_wire(answer.error_code);
+  if (!batch.may_split() && code == ErrorCode::kMessageTooLarge)
+    warn_of_whole_batch(batch.sought, batch.splitting == Splitting::kNeedsRights);
+  if (is_refused || !batch.may_split()) return false;
   StoredRecords& stored = batch.stored;
   if (code == ErrorCode::kMessageTooLarge && batch.cutter && batch.is_whole) return true;
-  if (batch.sought.is_of_transaction) {
-    const bool has_failed_check = batch.found && !*batch.found && !may_succeed_later(*batch.found);
-    if (has_failed_check || failed_batches().demands_abort(batch.sought)) {
-      force_new_epoch(batch.sought, answer);
-      return false;
-    }
-    if (code == ErrorCode::kNone && batch.found && *batch.found) batch.found.reset();
-  }
-  const SearchOutcome found = batch.found.value_or(unexpected(SearchFailure::kLasting));
+  const Found found = batch.found.value_or(unexpected(SearchFailure::kLasting));
   // Without a limit, the proxy's own client may never have worked.
-  if (may_succeed_later(found) &&
-      (found.error() != SearchFailure::kNoContact || batch.has_limit || batch.sought.is_of_transaction)) {
-    answer.error_code = protocol::wire(ErrorCode::kRequestTimedOut);
-    answer.error_message = "The proxy cannot find out at present whether the batch is stored.";
-    answer.base_offset = -1;
+  if (!found && may_pass(found.error()) &&
+      (found.error() != SearchFailure::kNoContact || batch.has_limit || is_checked)) {
+    refuse_batch(answer, ErrorCode::kRequestTimedOut,
+                 "The proxy cannot find out at present whether the batch is stored.");
     return false;
   }
   if (code == ErrorCode::kNone && batch.sought.producer < 0 && stored.count > 0 && answer.base_offset >= 0 &&
       answer.base_offset < std::max<std::int64_t>(stored.offset, 0) + stored.count) {
     stored = {};  // so that the retry skips nothing
-    answer.error_code = protocol::wire(ErrorCode::kRequestTimedOut);
-    answer.error_message = "The proxy has split the batch, and the log has lost its first records.";
-    answer.base_offset = -1;
+    refuse_batch(answer, ErrorCode::kRequestTimedOut,
+                 "The proxy has split the batch, and the log has lost its first records.");
     return false;
   }
   if (code == ErrorCode::kNone || code == ErrorCode::kDuplicateSequenceNumber) {
@@ -203,18 +248,21 @@ void EncryptedWrite::note_end(const Batch& batch, const Answer& answer) const {
     pieces_->add(batch.sought.topic, batch.sought.partition, records::BatchView(batch.plain), batch.stored);
 }
 
-// librdkafka aborts after this code, whereas OUT_OF_ORDER_SEQUENCE_NUMBER would end its producer.
-void EncryptedWrite::force_new_epoch(const SoughtBatch& batch, Answer& answer) const {
+// In a transaction, OUT_OF_ORDER_SEQUENCE_NUMBER would end librdkafka's producer. It aborts after the other
+// code.
+void EncryptedWrite::demand_new_epoch(const SoughtBatch& batch, Answer& answer) const {
   static OnceASecond warning;
   if (warning.is_due())
-    write_logger.warn("Producer ", batch.producer,
-                      " must abort and repeat its transaction, because an ended one "
-                      "may have used the sequences of its batch for ",
-                      batch.topic);
+    write_logger.warn(
+        "Producer ", batch.producer,
+        batch.is_of_transaction ? " must abort and repeat its transaction" : " needs a new epoch",
+        ", because other records may have the sequences of its batch for ", batch.topic);
+  if (!batch.is_of_transaction)
+    return refuse_batch(answer, ErrorCode::kOutOfOrderSequenceNumber,
+                        "The records of a failed batch may have the sequences of this one.");
   failed_batches().demand_abort(batch);
-  answer.error_code = protocol::wire(ErrorCode::kUnknownProducerId);
-  answer.error_message = "An ended transaction may have used the sequences of this batch. Abort and repeat.";
-  answer.base_offset = -1;
+  refuse_batch(answer, ErrorCode::kUnknownProducerId,
+               "An ended transaction may have used the sequences of this batch. Abort and repeat.");
 }
 
 // Java takes -1 for unknown. librdkafka adds each record's index even to that, so the sums must stay
@@ -229,15 +277,20 @@ Result<EncryptedWrite::Step, std::string> EncryptedWrite::take_response(ByteView
   auto decoded = decode_frame<protocol::ResponseHeader, protocol::ProduceResponse>(frame, version_);
   if (!decoded) return unexpected(std::move(decoded.error()));
   protocol::ProduceResponse& response = decoded->message;
-  const bool has_transaction =
-      std::ranges::any_of(batches_, [](const Batch& one) { return one.sought.is_of_transaction; });
-  if (held_bytes_ == 0 && !has_transaction && !has_failed_partition(response)) return Step();
-  for (const Batch& batch : batches_) {
+  const bool has_check = std::ranges::count(batches_, Splitting::kChecked, &Batch::splitting) > 0;
+  if (held_bytes_ == 0 && !has_check && !has_failed_partition(response)) return Step();
+  const std::vector<Answer*> answers = answers_in(response);
+  for (std::size_t index = 0; index < batches_.size(); ++index) {
+    const Batch& batch = batches_[index];
     if (batch.sent == 0) continue;
-    if (answer_for(batch, response) == nullptr)
+    if (answers[index] == nullptr)
       return unexpected(concat("a Produce response lacks a partition of ", batch.sought.topic));
+    // Such an answer has no offset, so only a search can check it.
+    if (batch.splitting == Splitting::kChecked &&
+        answers[index]->error_code == protocol::wire(ErrorCode::kDuplicateSequenceNumber))
+      answers[index]->error_code = protocol::wire(ErrorCode::kOutOfOrderSequenceNumber);
   }
-  if (searches(response, resume)) return Step{Step::Kind::kWaits};
+  if (searches(answers, resume)) return Step{Step::Kind::kWaits};
   if (!merged_) merged_ = *decoded;
   protocol::ProduceResponse& merged = merged_->message;
   merged.throttle_time_ms = response.throttle_time_ms;  // the broker has enforced the earlier ones
@@ -248,13 +301,15 @@ Result<EncryptedWrite::Step, std::string> EncryptedWrite::take_response(ByteView
 
   protocol::ProduceRequest next = request_.message;
   const Batch* last = nullptr;
-  for (Batch& batch : batches_) {
+  const std::vector<Answer*> merged_answers = answers_in(merged);
+  for (std::size_t index = 0; index < batches_.size(); ++index) {
+    Batch& batch = batches_[index];
     if (batch.sent == 0) continue;
-    Answer& answer = *answer_for(batch, merged);
-    answer = *answer_for(batch, response);
+    Answer& answer = *merged_answers[index] = *answers[index];
     if (!advance(batch, answer)) {
+      is_changed_ |= answer.error_code != 0 || answers[index]->error_code != 0;
       note_end(batch, answer);
-      if (batch.sought.is_of_transaction && batch.may_split &&
+      if (batch.sought.is_of_transaction && batch.may_split() &&
           !failed_batches().note_answer(batch.sought, answer.error_code == 0))
         return unexpected(
             concat("a batch of a transaction has overtaken a failed one in ", batch.sought.topic));
@@ -278,6 +333,7 @@ Result<EncryptedWrite::Step, std::string> EncryptedWrite::take_response(ByteView
 Result<EncryptedWrite::Step, std::string> EncryptedWrite::conclude() {
   if (is_silent_ && has_failed_partition(merged_->message))
     return unexpected(std::string("the broker refused a Produce request with acks=0"));
+  if (held_bytes_ == 0 && !is_changed_) return Step();
   auto encoded = encode_frame(merged_->header, merged_->message, version_);
   if (!encoded) return unexpected(std::move(encoded.error()));
   return Step{Step::Kind::kAnswers, std::move(*encoded)};

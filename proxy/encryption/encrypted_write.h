@@ -13,6 +13,7 @@
 #include "proxy/encryption/batch_cutter.h"
 #include "proxy/encryption/batch_search.h"
 #include "proxy/encryption/failed_batches.h"
+#include "proxy/encryption/retry_check.h"
 #include "proxy/encryption/stored_pieces.h"
 #include "proxy/filters/filter.h"
 #include "proxy/message_frame.h"
@@ -23,12 +24,18 @@ namespace barnabas::proxy {
 // Belongs to the connection's thread. Frames include their length.
 class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
  public:
+  enum class Splitting : std::uint8_t {
+    kFree,        // no other records get the sequences of a failed batch
+    kChecked,     // they may, so duplicates are compared with the log
+    kNever,       // the client gets the broker's answer as it is
+    kNeedsRights  // the same, because the proxy cannot read the log
+  };
   struct Plan {
     std::string topic;                 // its name in the upstream
     std::optional<std::size_t> limit;  // nullopt: the batch is cut only after the broker has refused it
     bool is_cut = false;
-    Buffer plain = {};               // the batch as the client has sent it, if it is cut
-    bool may_split = true;           // false: the client gets the broker's answer as it is
+    Buffer plain = {};  // the batch as the client has sent it, if it is cut
+    Splitting splitting = Splitting::kFree;
     bool is_of_transaction = false;  // as in SoughtBatch
   };
   struct Step {
@@ -45,8 +52,9 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   static EncryptedWrite* of(FilterContext* context);
 
   // `own_client` may be null. `client` outlives the calls of this object.
-  EncryptedWrite(client::Sender* own_client, const Client& client, std::shared_ptr<StoredPieces> pieces)
-      : own_client_(own_client), client_(client), pieces_(std::move(pieces)) {}
+  EncryptedWrite(client::Sender* own_client, const Client& client, std::shared_ptr<StoredPieces> pieces,
+                 std::shared_ptr<RetryCheck> check)
+      : own_client_(own_client), client_(client), pieces_(std::move(pieces)), check_(std::move(check)) {}
 
   // `batch` is a field of the request. Later filters may change its content.
   void plan(const Payload* batch, Plan plan) { plans_[batch] = std::move(plan); }
@@ -63,26 +71,40 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
 
  private:
   using Answer = protocol::ProduceResponse::PartitionProduceResponse;
+  using Found = Result<StoredRecords, SearchFailure>;
   struct Batch {
     SoughtBatch sought;
     Uuid topic_id;  // zero if the request has names
     Buffer plain;
-    bool has_limit = false, may_split = true;
+    Payload whole, piece;  // encrypted, if it is checked; `piece` is that of the current request
+    bool has_limit = false;
+    Splitting splitting = Splitting::kFree;
     std::unique_ptr<BatchCutter> cutter;  // null: it stays whole
     bool is_whole = true;                 // in the current request
     std::int32_t sent = 0;                // records in the current request; 0 after the last one
     StoredRecords stored;
-    std::optional<SearchOutcome> found;  // set by another thread while searches_ counts it
+    // Another thread sets these while searches_ counts the batch.
+    std::optional<Found> found;
+    std::optional<bool> is_appended;  // whether the acknowledged piece is certainly no duplicate
+
+    bool may_split() const { return splitting == Splitting::kFree || splitting == Splitting::kChecked; }
+    SoughtBatch sent_records() const;
   };
 
   static Payload next_piece(Batch& batch);
-  static Answer* answer_for(const Batch& batch, protocol::ProduceResponse& response);
-  // Begins the searches that the response calls for, and returns whether there are any.
-  bool searches(protocol::ProduceResponse& response, const Resume& resume);
+  // One for each batch; null if the response lacks it.
+  std::vector<Answer*> answers_in(protocol::ProduceResponse& response) const;
+  // Begins the searches that the answers call for, and returns whether there are any.
+  bool searches(const std::vector<Answer*>& answers, const Resume& resume);
+  bool may_be_duplicate(Batch& batch, const Answer& answer) const;
+  // Reads the acknowledged piece at `offset`, or else looks for the whole batch.
+  void search(Batch& batch, std::optional<std::int64_t> offset, const Resume& resume);
   // Returns whether another piece follows. Otherwise `answer` becomes that for the whole batch.
   bool advance(Batch& batch, Answer& answer) const;
+  // Returns false if the answer has become a refusal.
+  bool passes_check(Batch& batch, Answer& answer) const;
   void note_end(const Batch& batch, const Answer& answer) const;
-  void force_new_epoch(const SoughtBatch& batch, Answer& answer) const;
+  void demand_new_epoch(const SoughtBatch& batch, Answer& answer) const;
   std::int64_t unknown_offset() const;
   FailedBatches& failed_batches() const { return client_.lasting_notes->get<FailedBatches>(); }
   Result<Step, std::string> conclude();
@@ -90,11 +112,12 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   client::Sender* const own_client_;
   const Client& client_;
   const std::shared_ptr<StoredPieces> pieces_;
+  const std::shared_ptr<RetryCheck> check_;
   std::map<const Payload*, Plan> plans_;
   std::vector<Batch> batches_;
   std::int16_t version_ = 0;
   std::size_t held_bytes_ = 0;
-  bool is_silent_ = false, awaits_replicas_ = false;
+  bool is_silent_ = false, awaits_replicas_ = false, is_changed_ = false;
   std::atomic<int> searches_ = 0;
   Framed<protocol::RequestHeader, protocol::ProduceRequest> request_;  // without topics
   std::optional<Framed<protocol::ResponseHeader, protocol::ProduceResponse>> merged_;

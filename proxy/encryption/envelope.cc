@@ -239,6 +239,21 @@ Result<std::optional<ByteView>, CryptError> Decryptor::plain_value(ByteView valu
   return plain;
 }
 
+Result<RecordView, CryptError> Decryptor::plain_record(const RecordView& stored) {
+  if (!has_envelope(stored)) return stored;
+  const ByteView headers = stored.headers.bytes();
+  const bool has_mark = is_marked(stored);
+  if (has_mark && !as_text(headers).starts_with(kEnvelopeMark))
+    return damaged("the encrypted value has an unknown version");
+  const auto plain = plain_value(*stored.value);
+  if (!plain) return unexpected(plain.error());
+  if (!*plain) return stored;
+  RecordView record = stored;
+  record.value = *plain;
+  if (has_mark) record.headers = {headers.subspan(kEnvelopeMark.size()), record.headers.count() - 1};
+  return record;
+}
+
 void Decryptor::visit_keys(const records::BatchView& batch) {
   if (batch.is_control()) return;
   records::BatchRecords walk(batch, allowance_.limits());
@@ -261,21 +276,10 @@ Result<void, CryptError> Decryptor::decrypt(const records::BatchView& batch, Buf
   append_bytes(out, batch.bytes().first(kBatchHeaderBytes));
   bool is_changed = false;
   while (const RecordView* stored = batch.is_control() ? nullptr : walk.next()) {
-    RecordView record = *stored;
-    if (has_envelope(record)) {
-      const ByteView headers = record.headers.bytes();
-      const bool has_mark = is_marked(record);
-      if (has_mark && !as_text(headers).starts_with(kEnvelopeMark))
-        return fail(damaged("the encrypted value has an unknown version").error());
-      const auto plain = plain_value(*record.value);
-      if (!plain) return fail(plain.error());
-      if (*plain) {
-        record.value = *plain;
-        if (has_mark) record.headers = {headers.subspan(kEnvelopeMark.size()), record.headers.count() - 1};
-        is_changed = true;
-      }
-    }
-    append_record(out, record);
+    const auto record = plain_record(*stored);
+    if (!record) return fail(record.error());
+    is_changed |= record->value && record->value->data() != stored->value->data();
+    append_record(out, *record);
   }
   if (walk.fault() != records::RecordFault::kNone) return fail(unreadable_batch(walk.fault()).error());
   allowance_.count(batch, walk);

@@ -69,6 +69,8 @@ class Decryptor {
   // Appends the batch to `out`, without compression if it has changed and is no larger that way. Appends
   // nothing after an error.
   Result<void, CryptError> decrypt(const records::BatchView& batch, Buffer& out);
+  // The record as its producer has sent it. The value is valid until the next call.
+  Result<records::RecordView, CryptError> plain_record(const records::RecordView& stored);
   // Once it is spent, further batches should be left for the next response.
   Allowance& allowance() { return allowance_; }
 

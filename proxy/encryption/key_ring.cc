@@ -149,6 +149,17 @@ bool KeyRing::find_missing(FilterContext& context, const Resume& resume) {
   return true;
 }
 
+void KeyRing::run(std::function<void(FunctionRef<FoundKey(const KeyId&)>)> task) {
+  thread_.run([this, task = std::move(task), deadline_ms = clock_.monotonic_ms() + kLookupMs] {
+    MessageKeys keys;
+    task([&](const KeyId& id) {
+      want(keys, id);
+      look_up(keys, deadline_ms);
+      return keys.get(id);
+    });
+  });
+}
+
 void KeyRing::look_up(MessageKeys& keys, std::int64_t deadline_ms) {
   const std::uint64_t generation = generation_;  // before the file is read
   std::optional<Result<KeyService, std::string>> service;

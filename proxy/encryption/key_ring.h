@@ -2,12 +2,14 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
 
 #include "common/clock.h"
+#include "common/function_ref.h"
 #include "common/mutex.h"
 #include "common/once_a_second.h"
 #include "common/resources/work_queue.h"
@@ -44,6 +46,8 @@ class KeyRing {
   void want(MessageKeys& keys, const KeyId& id) const;
   // Looks up the missing keys of the context's MessageKeys, and returns as Filter::waits() does.
   bool find_missing(FilterContext& context, const Resume& resume);
+  // Runs the task on the ring's thread, with a function that waits for a key.
+  void run(std::function<void(FunctionRef<FoundKey(const KeyId&)>)> task);
   // Lets the next use of each master key for new records ask for its current version.
   void check_versions() { ++generation_; }
 

@@ -27,11 +27,10 @@ struct SizeLimits::Lookup {
   std::atomic<int> missing = 2;  // of these answers
 };
 
-std::optional<bool> SizeLimits::allows_transactions(const std::string& topic) const {
+std::optional<bool> SizeLimits::allows_checks(const std::string& topic) const {
   const MutexLock lock(mutex_);
   const auto found = limits_.find(topic);
-  if (found == limits_.end()) return std::nullopt;
-  return found->second.shows_producers.value_or(true) ? found->second.has_create_time : false;
+  return found == limits_.end() ? std::nullopt : found->second.shows_producers;
 }
 
 std::optional<std::size_t> SizeLimits::of(const std::string& topic) const {
@@ -70,7 +69,7 @@ bool SizeLimits::find(client::Sender& sender, const std::map<std::string, std::s
     auto& resource = request.resources.emplace_back();
     resource.resource_type = kTopicResource;
     resource.resource_name = topic;
-    *resource.configuration_keys = {"max.message.bytes", "message.timestamp.type"};
+    *resource.configuration_keys = {"max.message.bytes"};
   }
   if (request.resources.empty()) return false;
   const auto lookup = std::make_shared<Lookup>();
@@ -121,14 +120,9 @@ void SizeLimits::take(const Lookup& lookup) {
   for (const auto& topic : lookup.configs->results) {
     if (topic.error_code == protocol::wire(protocol::ErrorCode::kUnknownTopicOrPartition))
       limits_.erase(topic.resource_name);
-    if (topic.error_code == protocol::wire(protocol::ErrorCode::kTopicAuthorizationFailed))
-      limits_[topic.resource_name].has_create_time = false;
-    for (const auto& config : topic.configs) {
-      if (config.name == "message.timestamp.type")
-        limits_[topic.resource_name].has_create_time = config.value == "CreateTime";
+    for (const auto& config : topic.configs)
       if (config.name == "max.message.bytes" && config.value)
         limits_[topic.resource_name].bytes = std::strtoull(config.value->c_str(), nullptr, 10);
-    }
   }
 }
 

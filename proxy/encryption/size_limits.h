@@ -1,4 +1,4 @@
-// The max.message.bytes of the upstream's topics, and whether transactions can be split in them.
+// The max.message.bytes of the upstream's topics, and whether the proxy can read their batches.
 #pragma once
 
 #include <algorithm>
@@ -25,9 +25,9 @@ class SizeLimits : public std::enable_shared_from_this<SizeLimits> {
   static std::size_t assumed_for(std::size_t plain_bytes) { return std::max(kDefaultBytes, plain_bytes); }
   // Nullopt if the upstream has not said.
   std::optional<std::size_t> of(const std::string& topic) const;
-  // Whether the proxy can tell aborted pieces from a retry. That needs CreateTime, and DescribeProducers with
+  // Whether the proxy can tell the pieces of a failed batch from a retry. That needs DescribeProducers and
   // the right to read. Nullopt if the upstream has neither answered nor refused.
-  std::optional<bool> allows_transactions(const std::string& topic) const;
+  std::optional<bool> allows_checks(const std::string& topic) const;
   // Renews the limits that are old. `batches` has the size of the largest batch for each topic. Returns as
   // Filter::waits() does; a topic in steady use never waits.
   bool find(client::Sender& sender, const std::map<std::string, std::size_t>& batches, FilterContext& context,
@@ -38,7 +38,7 @@ class SizeLimits : public std::enable_shared_from_this<SizeLimits> {
     std::optional<std::size_t> bytes;
     std::int64_t asked_ms = 0, answered_ms = 0;
     bool has_warned = false;
-    std::optional<bool> has_create_time, shows_producers;
+    std::optional<bool> shows_producers;
   };
   struct Lookup;
 

@@ -20,8 +20,6 @@ namespace {
 
 const Logger encryption_logger("proxy.Encryption");
 
-constexpr std::int16_t kFirstWithEpochForEachTransaction = 12;  // version of Produce
-
 // A lasting note of a client that has logged in to its broker.
 struct BrokerLogin {};
 
@@ -37,12 +35,19 @@ struct Encryption {
   bool has_asked = false, has_encrypted = false, has_limits = false;
 };
 
-// Whether new records may get the epoch and the sequences of a failed batch. The broker
-// would take them for duplicates of its pieces. encryption/README.md says what each client does.
-bool may_reuse_sequences(const Client& client, bool is_of_transaction) {
+// Whether the batch is of a transaction whose epoch an earlier one may have had.
+bool keeps_epoch(const FilterContext& context, const records::BatchView& batch) {
+  constexpr std::int16_t kFirstWithEpochForEachTransaction = 12;  // version of Produce
+  return batch.is_transactional() && context.version < kFirstWithEpochForEachTransaction;
+}
+
+// Whether new records may get the epoch and the sequences of a failed batch. The broker would take them for
+// duplicates of its pieces. encryption/README.md says what each client does.
+EncryptedWrite::Splitting splitting_for(const FilterContext& context, const records::BatchView& batch) {
+  using enum EncryptedWrite::Splitting;
   constexpr std::pair kFirstSafeJava(2, 5);
-  if (!client.live) return true;
-  const auto names = client.live->names();
+  if (!batch.has_producer_id() || !context.client->live) return kFree;
+  const auto names = context.client->live->names();
   const std::string &name = names.software_name, &version = names.software_version;
   if (name == "apache-kafka-java") {
     std::pair release(0, 0);
@@ -51,10 +56,12 @@ bool may_reuse_sequences(const Client& client, bool is_of_transaction) {
     if (dot != end) std::from_chars(dot + 1, end, release.second);
     // Confluent's builds 5.4 and 5.5 are Kafka 2.4 and 2.5.
     if (release.first == 5 && version.find("-c") != std::string::npos) release.first = 2;
-    return is_of_transaction || release < kFirstSafeJava;
+    if (keeps_epoch(context, batch)) return kNever;
+    return release < kFirstSafeJava ? kChecked : kFree;
   }
-  return !name.starts_with("confluent-kafka-") && name.find("rdkafka") == std::string::npos &&
-         version.find("rdkafka") == std::string::npos;
+  const bool is_librdkafka =
+      name.starts_with("confluent-kafka-") || name.contains("rdkafka") || version.contains("rdkafka");
+  return is_librdkafka && !keeps_epoch(context, batch) ? kFree : kChecked;
 }
 
 class EncryptionFilter final : public Filter {
@@ -66,7 +73,8 @@ class EncryptionFilter final : public Filter {
         topics_(topics),
         ring_(std::move(ring)),
         limits_(std::make_shared<SizeLimits>(clock)),
-        pieces_(std::move(pieces)) {}
+        pieces_(std::move(pieces)),
+        check_(std::make_shared<RetryCheck>(ring_)) {}
 
   bool begin(FilterContext& context) override {
     if (context.api == protocol::ApiKey::kSaslHandshake) context.client->lasting_notes->get<BrokerLogin>();
@@ -148,7 +156,8 @@ class EncryptionFilter final : public Filter {
         // The producer of the HTTP endpoint splits a refused batch itself.
         if (!plan || !context.client->live || payload == nullptr || payload->empty()) return;
         auto& write = context.notes.get<std::shared_ptr<EncryptedWrite>>();
-        if (!write) write = std::make_shared<EncryptedWrite>(topics_.own_client(), *context.client, pieces_);
+        if (!write)
+          write = std::make_shared<EncryptedWrite>(topics_.own_client(), *context.client, pieces_, check_);
         write->plan(payload, std::move(*plan));
       });
       return partitions.size() == 0 ? Fate::kLeaves : Fate::kStays;
@@ -166,9 +175,10 @@ class EncryptionFilter final : public Filter {
       name.item["partition_data"].for_each([&](const Field& partition) {
         const auto part = parts.find({context, partition});
         if (part == parts.end() || part->second.sizes.batch == 0) return;
-        // Even a small batch of a transaction can meet the pieces of an aborted one.
+        // Even a small batch can meet the pieces of a failed one.
         if (part->second.sizes.batch > kMinBytes ||
-            (part->second.batches && records::BatchView(*part->second.batches).is_transactional()))
+            splitting_for(context, records::BatchView(*part->second.batches)) ==
+                EncryptedWrite::Splitting::kChecked)
           bytes = std::max(bytes, part->second.sizes.batch);
       });
       if (bytes > 0) largest[name_in_cluster(context, name)] = bytes;
@@ -198,23 +208,21 @@ class EncryptionFilter final : public Filter {
                              known ? "" : "probably ", limit,
                              ". Raise that setting, or the broker refuses such records");
     }
-    const bool is_of_transaction =
-        batch.is_transactional() && context.version < kFirstWithEpochForEachTransaction;
-    if (batch.has_producer_id() && may_reuse_sequences(*context.client, is_of_transaction))
-      return EncryptedWrite::Plan{.topic = topic, .limit = known, .may_split = false};
+    if (!is_cut && !batch.has_producer_id()) return std::nullopt;
+    using enum EncryptedWrite::Splitting;
+    EncryptedWrite::Plan plan{.topic = topic,
+                              .limit = known,
+                              .splitting = splitting_for(context, batch),
+                              .is_of_transaction = keeps_epoch(context, batch)};
     // Brokers that demand a login just close the connection. Any other silence may pass, and the check stays.
     const bool lacks_login = topics_.own_login() == OwnLogin::kMissing ||
                              (topics_.own_login() == OwnLogin::kNone &&
                               context.client->lasting_notes->find<BrokerLogin>() != nullptr);
-    if (is_of_transaction && !limits_->allows_transactions(topic).value_or(!lacks_login))
-      return EncryptedWrite::Plan{
-          .topic = topic, .limit = known, .may_split = false, .is_of_transaction = true};
-    if (!is_cut && !batch.has_producer_id()) return std::nullopt;
-    return EncryptedWrite::Plan{.topic = topic,
-                                .limit = known,
-                                .is_cut = is_cut,
-                                .plain = is_cut ? Buffer(plain.begin(), plain.end()) : Buffer(),
-                                .is_of_transaction = is_of_transaction};
+    if (plan.splitting == kChecked && !limits_->allows_checks(topic).value_or(!lacks_login))
+      plan.splitting = kNeedsRights;
+    plan.is_cut = is_cut && (plan.splitting == kFree || plan.splitting == kChecked);
+    if (plan.is_cut) plan.plain.assign(plain.begin(), plain.end());
+    return plan;
   }
 
   // Empty if the topic's id is unknown or zero.
@@ -252,6 +260,7 @@ class EncryptionFilter final : public Filter {
   const std::shared_ptr<KeyRing> ring_;
   const std::shared_ptr<SizeLimits> limits_;
   const std::shared_ptr<StoredPieces> pieces_;
+  const std::shared_ptr<RetryCheck> check_;
   OnceASecond warning_;
   RecordWork work_{4 << 20};  // what a batch of 1 MB with small records grows to
 };

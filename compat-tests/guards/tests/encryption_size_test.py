@@ -25,6 +25,11 @@ pytestmark = pytest.mark.xdist_group("encryption-size")
 NOT_LEADER, TIMED_OUT, TOO_LARGE, OUT_OF_ORDER, UNKNOWN_PRODUCER, INVALID_RECORD = 6, 7, 10, 45, 59, 87
 TRANSACTIONAL = 16
 SMALL = {"max.message.bytes": "2000"}  # 100 short records fit, but need more than five pieces
+CLOCKS = ["CreateTime", "LogAppendTime"]
+KEEP_SEQUENCES = [("apache-kafka-java", "2.5.0"), ("apache-kafka-java", "10.0.0"), ("rust-rdkafka", "1"),
+                  ("apache-kafka-java", "5.5.0-ccs"), ("confluent-kafka-go", "1"), ("own", "1-rdkafka-2")]
+REUSE_SEQUENCES = [("", ""), ("kgo", "3.0"), ("apache-kafka-java", "2.4.1"),
+                   ("apache-kafka-java", "5.4.0-ccs"), ("apache-kafka-java", "unknown")]
 
 
 @pytest.fixture(scope="module")
@@ -64,11 +69,11 @@ def numbers(first, count):
     return [b"%04d" % number for number in range(first, first + count)]
 
 
-def numbered(first, count, producer=-1, without_key=None, stamp=1, attributes=0):
-    """A batch whose values are its sequences."""
+def numbered(first, count, producer=-1, without_key=None, stamp=1, attributes=0, shift=0):
+    """A batch whose values are its sequences plus `shift`."""
     rest = struct.pack(">hiqqqhii", attributes, count - 1, stamp, stamp + 1, producer,
                        -1 if producer < 0 else 0, -1 if producer < 0 else first, count)
-    for index, value in enumerate(numbers(first, count)):
+    for index, value in enumerate(numbers(first + shift, count)):
         sized = b"\1" if index == without_key else b"\2k"
         record = b"\0\2" + varint(index << 1) + sized + b"\x08" + value + b"\0"
         rest += varint(len(record) << 1) + record
@@ -123,11 +128,13 @@ def test_full_batches_are_stored_once_and_in_order(proxy, client, name, settings
     wait("all are stored", lambda: stored(proxy, name) == values)
 
 
+@pytest.mark.parametrize(("software", "clock"),
+                         [("librdkafka", CLOCKS[0]), *itertools.product(["kgo"], CLOCKS)])
 @pytest.mark.parametrize("more", ["", pytest.param("name_prefix: red.", marks=pytest.mark.quick)])
-def test_another_proxy_recognizes_repeated_batches(start, name, more):
+def test_another_proxy_recognizes_repeated_batches(start, name, more, software, clock):
     first, second = start("first", more), start("second", more)
-    with named(first.address) as before, named(second.address) as after:
-        create(before, name, configs=SMALL)
+    with named(first.address, software) as before, named(second.address, software) as after:
+        create(before, name, configs={**SMALL, "message.timestamp.type": clock})
         producer = new_producer(before)
         batches = [numbered(*one, producer) for one in ((0, 1), (1, 100), (101, 100), (201, 1))]
         for client in (before, after):
@@ -179,18 +186,50 @@ def test_a_refused_piece_names_the_record_and_the_stored_part(proxy, client, nam
 
 
 @pytest.mark.quick
-def test_only_known_clients_have_their_sequences_split(proxy, client, name):
-    known = [("apache-kafka-java", "2.5.0"), ("apache-kafka-java", "10.0.0"), ("rust-rdkafka", "1"),
-             ("apache-kafka-java", "5.5.0-ccs"), ("confluent-kafka-go", "1"), ("own", "1-rdkafka-2")]
-    others = [("", ""), ("kgo", "3.0"), ("apache-kafka-java", "2.4.1"), ("apache-kafka-java", "5.4.0-ccs"),
-              ("apache-kafka-java", "unknown")]
+def test_the_batches_of_every_client_are_split(proxy, client, name):
     create(client, name, configs=SMALL)
-    for software in known + others:
+    for software in KEEP_SEQUENCES + REUSE_SEQUENCES:
         with named(proxy.address, *software) as one:
             answers = produce(one, name, numbered(0, 100, new_producer(one)), numbered(0, 100))
-        assert [error for error, _ in answers] == [0 if software in known else TOO_LARGE, 0], software
-    assert stored(proxy, name) == numbers(0, 100) * (2 * len(known) + len(others))
-    wait("the remedy is named", lambda: "smaller batches or a larger max.message.bytes" in proxy.log())
+        assert [error for error, _ in answers] == [0, 0], software
+    assert stored(proxy, name) == numbers(0, 100) * 2 * len(KEEP_SEQUENCES + REUSE_SEQUENCES)
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize("clock", CLOCKS)
+@pytest.mark.parametrize("bad", [20, 99])
+def test_stored_pieces_do_not_stand_for_other_values(start, name, bad, clock, stack):
+    first = start("first")
+    before = stack.enter_context(named(first.address, "kgo"))
+    create(before, name, configs={**SMALL, "cleanup.policy": "compact", "message.timestamp.type": clock})
+    for client in (before, stack.enter_context(named(start("second").address, "kgo"))):
+        for count in [100, *range(1, 20)]:  # with the size of the first piece
+            producer = new_producer(before)
+            failing, other = numbered(0, 100, producer, bad), numbered(0, count, producer, shift=5000)
+            assert produce(before, name, failing) == [(INVALID_RECORD, -1)]
+            assert produce(client, name, other) == [(OUT_OF_ORDER, -1)], count
+    assert max(stored(first, name)) < b"5000"
+
+
+@pytest.mark.quick
+def test_a_writer_cannot_guess_stored_values(proxy, name):
+    with named(proxy.address, "kgo") as client:
+        create(client, name)
+        producer = new_producer(client)
+        right, wrong = numbered(0, 1, producer), numbered(0, 1, producer, shift=1)
+        assert [produce(client, name, one)[0][0] for one in (right, right, wrong, right)] == [
+            0, 0, OUT_OF_ORDER, OUT_OF_ORDER]
+
+
+def test_only_the_first_batches_of_a_connection_are_read_back(broker, start, name, tmp_path, stack):
+    faults = "faults: [Fetch delay=1 count=1, Fetch error=KAFKA_STORAGE_ERROR]"
+    proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
+    with named(proxy.address, "kgo") as client:
+        create(client, name, configs={**SMALL, "message.timestamp.type": "LogAppendTime"})
+        producer = new_producer(client)
+        batches = [numbered(*one, producer) for one in ((0, 1), (1, 100), (101, 1), (102, 100))]
+        assert produce(client, name, *batches) == [(0, 0), (0, 1), (0, 101), (0, 102)]
+        assert produce(client, name, batches[-1]) == [(TIMED_OUT, -1)]
 
 
 def test_the_software_is_known_after_a_login_at_the_proxy(start, name, tmp_path):
@@ -232,11 +271,9 @@ class Transactions:
         self.insist("EndTxn", {"TransactionalId": self.topic, "ProducerId": self.id, "Committed": commits})
 
 
-@pytest.mark.parametrize(("software", "clock"), [("apache-kafka-java", "CreateTime"),
-                                                 ("librdkafka", "LogAppendTime")])
-def test_a_transaction_that_cannot_be_checked_stays_whole(proxy, name, software, clock):
-    with named(proxy.address, software) as client:
-        create(client, name, configs={**SMALL, "message.timestamp.type": clock})
+def test_java_splits_the_batches_of_old_transactions_itself(proxy, name):
+    with named(proxy.address, "apache-kafka-java") as client:
+        create(client, name, configs=SMALL)
         producer = Transactions(client, name)
         producer.begin()
         assert [producer.write(0, count)["ErrorCode"] for count in (100, 1, 1)] == [TOO_LARGE, 0, 0]
@@ -257,8 +294,9 @@ def test_a_success_does_not_hide_a_failed_batch(broker, start, name, tmp_path, s
 
 
 @pytest.mark.quick
-def test_a_transaction_repeats_its_batches(proxy, client, name):
-    create(client, name, configs=SMALL)
+@pytest.mark.parametrize("clock", CLOCKS)
+def test_a_transaction_repeats_its_batches(proxy, client, name, clock):
+    create(client, name, configs={**SMALL, "message.timestamp.type": clock})
     producer = Transactions(client, name)
     for markers, first in enumerate((0, 131)):
         producer.begin()
@@ -271,11 +309,12 @@ def test_a_transaction_repeats_its_batches(proxy, client, name):
 
 @pytest.mark.quick
 @pytest.mark.parametrize(("bad", "case"), [(20, "ended"), (20, "open"), (99, "open"), (20, "failed lookup")])
-def test_aborted_pieces_do_not_stand_for_new_records(broker, start, name, bad, case, tmp_path, stack):
+@pytest.mark.parametrize("clock", CLOCKS)
+def test_aborted_pieces_do_not_stand_for_new_records(broker, start, name, bad, case, clock, tmp_path, stack):
     faults = "faults: [DescribeProducers disconnect count=1]" if case == "failed lookup" else ""
     second = start("second", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
     with named(start("first").address) as before, named(second.address) as after:
-        create(before, name, configs={**SMALL, "cleanup.policy": "compact"})
+        create(before, name, configs={**SMALL, "cleanup.policy": "compact", "message.timestamp.type": clock})
         producer = Transactions(before, name)
         producer.begin()
         aborted = int(re.search(r"first (\d+)", producer.write(0, 100, without_key=bad)["ErrorMessage"])[1])
@@ -394,7 +433,11 @@ def test_a_proxy_that_may_only_write(name, tmp_path, stack):
         transactions = Transactions(client, name)
         transactions.begin()
         assert [transactions.write(0, count)["ErrorCode"] for count in (9000, 1, 1)] == [TOO_LARGE, 0, 0]
-        wait("the remedy is named", lambda: "if the user of upstream_security" in guard.log())
+        wait("the remedy is named", lambda: "Give the user of upstream_security Read" in guard.log())
+        for software in KEEP_SEQUENCES + REUSE_SEQUENCES:
+            with named(guard.address, *software) as one:
+                ((error, _),) = produce(one, name, numbered(0, 9000, new_producer(one)))
+            assert error == (0 if software in KEEP_SEQUENCES else TOO_LARGE), software
 
 
 def test_a_proxy_without_a_login_of_its_own(start, tmp_path, stack):

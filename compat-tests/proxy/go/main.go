@@ -55,7 +55,26 @@ func transact(client *kgo.Client, value string) error {
 	return client.EndTransaction(always, kgo.TryCommit)
 }
 
+// Writes 20,000 records of 1,000 bytes with the default settings. The record with the number `bad` has no key.
+func fill(bad string) {
+	client := open()
+	for number := 0; number < 20000; number++ {
+		record := kgo.KeyStringRecord(fmt.Sprint(number), fmt.Sprintf("%01000d", number))
+		if string(record.Key) == bad {
+			record.Key = nil
+		}
+		client.Produce(always, record, func(_ *kgo.Record, err error) { fmt.Println(number, err == nil) })
+	}
+	if err := client.Flush(always); err != nil {
+		panic(err)
+	}
+}
+
 func main() {
+	if len(os.Args) > 2 {
+		fill(os.Args[2])
+		return
+	}
 	go write("idempotent", open())
 	go write("plain", open(kgo.DisableIdempotentWrite()))
 	go read("classic", kgo.ConsumerGroup("franz-go-classic"))
