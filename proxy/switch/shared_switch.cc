@@ -45,6 +45,7 @@ struct SharedSwitch::Place {
   WriteGate::Time unused_until;  // one lease after it had no topic
   std::string identity;
   bool has_topic = false, is_sealed = false, has_foreign_records = false;
+  bool has_named_foreign_records = false;
   int news = 0, news_asked = 0, news_read = 0;  // changes of the other places' identities
   SwitchLog::Mark mark;
   WriteGate::Time marked, confirmed;
@@ -331,6 +332,14 @@ void SharedSwitch::look(Place& place) {
     if ((done || is_alone) && !is_sealed) lease_end_ = began + WriteGate::kLease;
     // An instance that cannot read sees no seal, so a slow refusal need not interrupt its clients.
     if (is_alone && !objection) lease_end_ = began + kDeniedInterval;
+    if (place.has_foreign_records && place.news_read == place.news &&
+        std::ranges::all_of(places_, &Place::was_asked) &&
+        !std::exchange(place.has_named_foreign_records, true))
+      shared_switch_logger.warn(
+          name_, ": ", kSwitchTopic, " in ", place.target.name,
+          " has records with this name but with other targets, which this instance ignores. If they are of "
+          "its "
+          "own deployment, give it the same addresses and targets. Otherwise rename one of the clusters");
     place.trouble = is_sealed ? "An instance has begun a switch." : "";
     if (!done)
       place.trouble = concat(is_alone ? "This instance acts alone, because it cannot use " : "Cannot use ",

@@ -181,6 +181,8 @@ def test_equal_cluster_ids_do_not_join_deployments(tmp_path, stack):
     first.follow_recipe()
     write(other)
     assert end(old) == 1
+    wait("the ignored records are named", lambda: "which this instance ignores" in other.log())
+    assert "which this instance ignores" not in first.log()
 
 
 def test_slow_answers_leave_no_gap(tmp_path, stack, instance, old, new):
