@@ -28,11 +28,9 @@ class Application:
     pattern: str = "plain"  # or transactions, shares, commits
 
     def command(self, broker: Broker, topic: str) -> list[str]:
-        # The first commit of each log needs several syncs of its own.
-        warm_up = self.warm_up + ((self.active or self.partitions) // 200 if broker.syncs else 0)
         options = {"bootstrap": broker.address, "topic": topic, "partitions": self.partitions,
                    "active": self.active or self.partitions, "rate": self.rate, "linger": self.linger,
-                   "codec": self.codec, "warm-up": warm_up, "seconds": self.seconds}
+                   "codec": self.codec, "warm-up": self.warm_up, "seconds": self.seconds}
         go = [str(PROGRAM), *(f"-{name}={value}" for name, value in options.items()),
               f"-configs={self.configs}", f"-old-rate={self.old_rate}", f"-pattern={self.pattern}"]
         if not self.java:
@@ -58,6 +56,8 @@ class Application:
         got = json.loads(result)
         figures = {"broker CPU us/record": cpu * 1e6 / max(1, got["records"]), "p50 ms": got["p50_ms"],
                    "p99 ms": got["p99_ms"], "late records": got["missing"]}
+        if not self.warm_up:
+            figures["max ms"] = got["max_ms"]
         if self.old_rate:
             figures |= {"p99.9 ms": got["p999_ms"], "max ms": got["max_ms"], "broker MiB": broker.rss_mib(),
                         "old records/s": got["old_records"] / self.seconds}

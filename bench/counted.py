@@ -1,21 +1,44 @@
-"""Runs Barnabas under Valgrind, which counts instructions and system calls. Unlike CPU time, these hardly
-depend on what else the machine does."""
+"""Runs Barnabas under Valgrind, which counts instructions and calls. Unlike CPU time, these hardly depend on
+what else the machine does."""
+import os
 import re
+import shutil
+import subprocess
 
-from brokers import Barnabas, Broker, Command, Earlier, Failure
+from brokers import Barnabas, Broker, Command, Earlier, Failure, Settings
+
+Counts = dict[str, float]
+CALLS = {"allocations": re.compile(r"operator new|tc_new|tc_malloc$|malloc$"),
+         "clocks": re.compile(r"_*clock_gettime"),
+         "locks": re.compile(r"_*pthread_(mutex_(try)?lock|rwlock_(try)?(rd|wr)lock)")}
 
 
 class Counted(Barnabas):
+    def own_settings(self) -> Settings:
+        # Valgrind makes a node so slow that it could miss its heartbeats.
+        return {**super().own_settings(), "broker.session.timeout.ms": 120_000,
+                "barnabas.log.check.bytes.per.second": 0, "log.retention.check.interval.ms": 300_000}
+
     def command(self) -> Command:
-        return ["valgrind", "--tool=callgrind", "--collect-systime=yes",
+        return ["valgrind", "--tool=callgrind", "--collect-systime=yes", "--compress-strings=no",
                 f"--callgrind-out-file={self.folder}/counts", *super().command()]
 
-    def counts(self) -> tuple[int, int]:
-        """Returns the instructions and the system calls of its last run, which must have ended."""
-        found = re.search(r"^summary: (\d+) (\d+)", (self.folder / "counts").read_text(), re.MULTILINE)
-        if not found:
+    def take_counts(self) -> Counts:
+        """Returns what it has done since the last call. With PROFILES, that folder gets Callgrind's file."""
+        subprocess.run(["callgrind_control", "-d", str(self.process.pid)], check=False, capture_output=True)
+        dump = max(self.folder.glob("counts.*"), key=lambda path: int(path.suffix[1:]), default=None)
+        text = dump.read_text() if dump else ""
+        found = re.search(r"^summary: (\d+) (\d+)", text, re.MULTILINE)
+        if not dump or not found:
             raise Failure(f"Valgrind has not counted {self.name}; see {self.log}")
-        return int(found[1]), int(found[2])
+        if folder := os.environ.get("PROFILES"):
+            shutil.copy(dump, f"{folder}/{self.process.pid}.{dump.name}")
+        dump.unlink()
+        calls = re.findall(r"^cfn=(.*)\ncalls=(\d+)", text, re.MULTILINE)
+        counts = {name: sum(int(count) for callee, count in calls if pattern.match(callee))
+                  for name, pattern in CALLS.items()}
+        # Only under Valgrind does the clock need the kernel.
+        return {"instructions": int(found[1]), "system calls": int(found[2]) - counts["clocks"], **counts}
 
 
 class EarlierCounted(Counted, Earlier):

@@ -47,15 +47,23 @@ def ratios(ours: Sequence[float], theirs: Sequence[float]) -> list[float]:
     return [a / b for a, b in zip(ours, theirs, strict=False) if b]
 
 
+def rises(recorded: dict[str, Samples], measured: dict[str, Samples]) -> list[str]:
+    """A line for each figure of Barnabas that is more than a tenth above the recorded one, plus one."""
+    return [f"{scenario}: {figure} has risen from {number(before)} to {number(now)}"
+            for scenario, samples in measured.items()
+            for figure, before in recorded[scenario]["barnabas"][0].items()
+            if (now := samples["barnabas"][0][figure]) > 1.1 * before + 1]
+
+
 def table(scenario: Scenario, samples: Samples) -> list[str]:
     """The lines of one scenario; `samples` is {broker: [sample, ...]}."""
     names = list(samples)
     lines = [f"{scenario.name}: {scenario.what}"]
     columns = names + [f"{names[0]} / {other}" for other in names[1:]]
-    lines.append("  " + f"{'':24}" + "".join(f"{column:32}" for column in columns).rstrip())
+    lines.append("  " + f"{'':26}" + "".join(f"{column:32}" for column in columns).rstrip())
     for figure in dict.fromkeys(figure for runs in samples.values() for one in runs for figure in one):
         values = [[one[figure] for one in samples[name] if figure in one] for name in names]
         cells = [spread(column) for column in values]
         cells += [spread(ratios(values[0], theirs)) for theirs in values[1:]]
-        lines.append("  " + f"{figure:24}" + "".join(f"{cell:32}" for cell in cells).rstrip())
+        lines.append("  " + f"{figure:26}" + "".join(f"{cell:32}" for cell in cells).rstrip())
     return lines

@@ -14,6 +14,7 @@ from brokers import Barnabas, Broker, Failure, Kafka
 from counted import Counted
 from http_lists import measure_lists
 from proxies import MOST_CONNECTIONS, SILENT_CONNECTIONS, Proxy
+from request_counts import one_node, three_nodes
 from tiered_loads import distant_store, many_segments, old_records
 
 KIB = 1024
@@ -361,24 +362,24 @@ def recovery(records: int) -> Sample:
 
 
 def counted(batch: int, records: int, reads: bool = False) -> Sample:
-    """Counts two runs of the broker, with one record and with all. The difference is free of the start and
-    the stop."""
-    def run(load: Load, broker: Counted, count: int, most: int) -> tuple[int, int]:
-        topic = {"bootstrap": broker.address, "topic": "counted"}
-        with broker:
-            load.run("produce", {**topic, "size": KIB, "batch": batch, "records": most if reads else count,
-                                 "set": "max.in.flight=1"})
-            if reads:
-                load.run("consume", {**topic, "records": count,
-                                     "set": f"max.partition.fetch.bytes={batch}"})
-        return broker.counts()
+    """Counts two runs of the client, with one record and with all. The difference is free of its start."""
+    def run(load: Load, broker: Counted, count: int, most: int) -> Figures:
+        topic = {"bootstrap": broker.address, "topic": load.fresh_topic()}
+        broker.take_counts()
+        load.run("produce", {**topic, "size": KIB, "batch": batch, "records": most if reads else count,
+                             "set": "max.in.flight=1"})
+        if reads:
+            broker.take_counts()
+            load.run("consume", {**topic, "records": count, "set": f"max.partition.fetch.bytes={batch}"})
+        return broker.take_counts()
 
     def sample(load: Load, broker: Broker) -> Figures:
         assert isinstance(broker, Counted)
         most = int(records * load.scale)
-        few, many = run(load, broker, 1, most), run(load, broker, most, most)
-        return {"instructions/record": (many[0] - few[0]) / most,
-                "system calls/1000 rec.": (many[1] - few[1]) * 1000 / most}
+        with broker:
+            few, many = run(load, broker, 1, most), run(load, broker, most, most)
+        return {"instructions/record": (many["instructions"] - few["instructions"]) / most,
+                "system calls/1000 rec.": (many["system calls"] - few["system calls"]) * 1000 / most}
     return sample
 
 
@@ -454,6 +455,12 @@ SCENARIOS = [
              fresh=True, rounds=0, family="count", counted=True),
     Scenario("count-consume", "under Valgrind: 1 KiB records in fetches of 16 KiB",
              counted(16_384, 100_000, reads=True), fresh=True, rounds=0, family="count", counted=True),
+    Scenario("count-requests", "under Valgrind: the requests of app-100, one at a time",
+             lambda load, broker: one_node(broker, int(300 * load.scale)), fresh=True, rounds=0,
+             family="count", counted=True),
+    Scenario("count-replication", "under Valgrind: a write of app-cluster-100 and its copies",
+             lambda load, broker: three_nodes(broker, int(1000 * load.scale)), fresh=True, rounds=0,
+             family="count", counted=True),
     Scenario("tls-produce-1mb", "over TLS: 1 KiB records in 1 MB batches, acks=all",
              produce(KIB, MB, 1_000_000), warm=True, family="tls", encrypted=True),
     Scenario("tls-consume", "over TLS: 1 KiB records of 1 MB batches", consume(KIB, 1_000_000), warm=True,
@@ -472,6 +479,8 @@ SCENARIOS = [
                 Application(4, 40_000, linger=20, codec="lz4")),
     application("app-100-slow", "100 partitions, 5,000", Application(100, 5000)),
     application("app-4000", "4,000 partitions, 5,000", Application(4000, 5000)),
+    once("app-4000-new", "the first records of 4,000 new partitions, 5,000 a second",
+         applications(Application(4000, 5000, warm_up=0)), "app-new"),
     application("app-1-of-4", "1 of 4 partitions active, 1,000, no linger", Application(4, 1000, 1, 0)),
     application("app-1-of-4000", "the same with 1 of 4,000", Application(4000, 1000, 1, 0)),
     application("app-transactions", "read, process and write in transactions: 100 partitions, 5,000",
