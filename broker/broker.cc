@@ -50,7 +50,7 @@ Broker::Broker(SharedParts& shared)
           [this](const TopicPartition& partition) { replication_->check_soon(partition); }},
       partitions_(
           node_id_, logs_, [this](const std::string& topic) { return publisher_.rules_of(topic); },
-          flushes_in_groups(*configs_.layers()) ? &environment_.scheduler : nullptr, &replica_rules_),
+          {&environment_.scheduler, flushes_in_groups(*configs_.layers())}, &replica_rules_),
       own_client_(std::make_shared<OwnClient>(
           environment_.scheduler, environment_.clock, metadata_,
           PeerListener{shared_.listeners.inter_broker_name, environment_.broker_security}, node_id_)),

@@ -28,6 +28,8 @@ ErrorCode error_code_of(storage::StorageErrorCode code) {
       return ErrorCode::kTransactionCoordinatorFenced;
     case StorageErrorCode::kInvalidEpoch:
       return ErrorCode::kFencedLeaderEpoch;
+    case StorageErrorCode::kWouldWait:  // so that a coordinator's client retries at the same broker
+      return ErrorCode::kNotEnoughReplicas;
     case StorageErrorCode::kDamaged:
     case StorageErrorCode::kNoSpace:
     case StorageErrorCode::kIo:

@@ -51,7 +51,7 @@ HostedCoordinators::HostedCoordinators(SharedParts& shared, PartitionManager& pa
           static_cast<records::Codec>(shared.configs.layers()->integer("offsets.topic.compression.codec"))),
       groups(group_settings(*shared.configs.layers()), shared.environment.clock, shared.environment.random,
              shared.environment.scheduler, group_log),
-      marker_writer(partitions, shared.environment.clock,
+      marker_writer(partitions, shared.environment.clock, shared.environment.scheduler,
                     [this](std::int32_t partition, const transactions::Marker& marker, auto ended) {
                       groups.end_transaction(partition, marker, std::move(ended));
                     }),

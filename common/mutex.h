@@ -13,6 +13,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
+#include <optional>
 #include <shared_mutex>
 #include <utility>
 
@@ -44,11 +45,20 @@ class BARNABAS_LOCK_ATTRIBUTE(capability("mutex")) Mutex {
   void unlock() BARNABAS_LOCK_ATTRIBUTE(release_capability()) { mutex_.unlock(); }
   // After success, `const MutexLock lock(mutex, std::adopt_lock)` unlocks it at the end of the scope.
   bool try_lock() BARNABAS_LOCK_ATTRIBUTE(try_acquire_capability(true)) { return mutex_.try_lock(); }
+  // The same, but waits so long. Without a time, it waits until it succeeds.
+  bool try_lock_for(std::optional<std::chrono::milliseconds> time)
+      BARNABAS_LOCK_ATTRIBUTE(try_acquire_capability(true)) {
+    if (time) return mutex_.try_lock() || await(*time);
+    mutex_.lock();
+    return true;
+  }
   // Does nothing; tells the check that the mutex is locked where it cannot see that. Say why at the call.
   void assume_locked() const BARNABAS_LOCK_ATTRIBUTE(assert_capability(this)) {}
 
  private:
   friend class ReleasableLock;
+  bool await(std::chrono::milliseconds time);
+
   std::mutex mutex_;
 };
 
@@ -116,8 +126,17 @@ class BARNABAS_LOCK_ATTRIBUTE(capability("shared_mutex")) SharedMutex {
   void unlock() BARNABAS_LOCK_ATTRIBUTE(release_capability()) { mutex_.unlock(); }
   void lock_shared() BARNABAS_LOCK_ATTRIBUTE(acquire_shared_capability()) { mutex_.lock_shared(); }
   void unlock_shared() BARNABAS_LOCK_ATTRIBUTE(release_shared_capability()) { mutex_.unlock_shared(); }
+  // As Mutex::try_lock_for.
+  bool try_lock_shared_for(std::optional<std::chrono::milliseconds> time)
+      BARNABAS_LOCK_ATTRIBUTE(try_acquire_shared_capability(true)) {
+    if (time) return mutex_.try_lock_shared() || await_shared(*time);
+    mutex_.lock_shared();
+    return true;
+  }
 
  private:
+  bool await_shared(std::chrono::milliseconds time);
+
   std::shared_mutex mutex_;
 };
 
@@ -128,6 +147,8 @@ class BARNABAS_LOCK_ATTRIBUTE(scoped_lockable) SharedLock {
       : mutex_(mutex) {
     mutex_.lock_shared();
   }
+  SharedLock(SharedMutex& mutex, std::adopt_lock_t) BARNABAS_LOCK_ATTRIBUTE(requires_shared_capability(mutex))
+      : mutex_(mutex) {}
   ~SharedLock() BARNABAS_LOCK_ATTRIBUTE(release_generic_capability()) { mutex_.unlock_shared(); }
   SharedLock(const SharedLock&) = delete;
 

@@ -79,7 +79,6 @@ FetcherSettings fetcher_settings(const ConfigLayers& layers, std::int32_t broker
   settings.bytes_min = static_cast<std::int32_t>(layers.integer("replica.fetch.min.bytes"));
   settings.bytes_max = static_cast<std::int32_t>(layers.integer("replica.fetch.response.max.bytes"));
   settings.partition_bytes_max = static_cast<std::int32_t>(layers.integer("replica.fetch.max.bytes"));
-  settings.syncs = flushes_in_groups(layers);
   return settings;
 }
 

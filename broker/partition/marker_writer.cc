@@ -69,18 +69,27 @@ void MarkerWriter::write_one(const Marker& marker, const TopicPartition& name, E
   const auto found = partitions_.find(name.topic, name.partition);
   if (!found) return ended(found.error());
   if (name.topic == kGroupMetadataTopic) return end_offsets_(name.partition, marker, std::move(ended));
-  storage::AppendOptions options;
-  options.origin = storage::AppendOrigin::kCoordinator;
-  options.transaction_version = marker.transaction_version;
-  const Buffer batch = marker_batch(marker, clock_.wall_ms());
-  const auto written = (*found)->append_own(batch, options);
+  append(*found, marker, storage::Waiting::kRefused, std::move(ended));
+}
+
+void MarkerWriter::append(std::shared_ptr<Partition> partition, const Marker& marker,
+                          storage::Waiting waiting, Ended ended) {
+  const auto written = partition->append_own(marker_batch(marker, clock_.wall_ms()),
+                                             {.origin = storage::AppendOrigin::kCoordinator,
+                                              .transaction_version = marker.transaction_version,
+                                              .waiting = waiting});
+  if (!written && written.error().needs != nullptr)
+    return pool_.run_blocking(
+        *written.error().needs, [this, partition, marker, ended = std::move(ended)]() mutable {
+          append(std::move(partition), marker, storage::Waiting::kAllowed, std::move(ended));
+        });
   if (!written) {
     marker_logger.info("Transaction marker of producer ", marker.producer_id, " was rejected by partition ",
-                       name, ": ", written.error().message);
+                       partition->name(), ": ", written.error().message);
     return ended(written.error().error);
   }
-  (*found)->when_committed(written->last_offset + 1, std::move(ended));
-  (*found)->wake_fetches();
+  partition->when_committed(written->last_offset + 1, std::move(ended));
+  partition->wake_fetches();
 }
 
 }  // namespace barnabas::broker

@@ -24,8 +24,9 @@ class MarkerWriter final : public transactions::MarkerSink {
   using EndOffsets =
       std::function<void(std::int32_t partition, const transactions::Marker& marker, Ended ended)>;
 
-  MarkerWriter(const PartitionManager& partitions, const Clock& clock, EndOffsets end_offsets)
-      : partitions_(partitions), clock_(clock), end_offsets_(std::move(end_offsets)) {}
+  MarkerWriter(const PartitionManager& partitions, const Clock& clock, Scheduler& pool,
+               EndOffsets end_offsets)
+      : partitions_(partitions), clock_(clock), pool_(pool), end_offsets_(std::move(end_offsets)) {}
 
   // Errors: UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER or KAFKA_STORAGE_ERROR if the partition is not
   // writable now; INVALID_PRODUCER_EPOCH or TRANSACTION_COORDINATOR_FENCED if the partition has seen a newer
@@ -35,9 +36,12 @@ class MarkerWriter final : public transactions::MarkerSink {
 
  private:
   void write_one(const transactions::Marker& marker, const TopicPartition& name, Ended ended);
+  void append(std::shared_ptr<Partition> partition, const transactions::Marker& marker,
+              storage::Waiting waiting, Ended ended);
 
   const PartitionManager& partitions_;
   const Clock& clock_;
+  Scheduler& pool_;
   const EndOffsets end_offsets_;
 };
 

@@ -30,7 +30,11 @@ AppendRefusal refusal_of(records::Refusal&& refused) {
 }
 
 AppendRefusal refusal_of(const storage::StorageError& error) {
-  return {error_code_of(error.code), error.message, {}};
+  const bool waits = error.code == storage::StorageErrorCode::kWouldWait;
+  return {.error = error_code_of(error.code),
+          .message = error.message,
+          .records = {},
+          .needs = waits ? &work::kAppends : nullptr};
 }
 
 // These errors are detected before anything is written. After other errors, some batches can be in the log.
@@ -63,17 +67,18 @@ std::vector<Partition::Appended> appended_of_each(const storage::AppendInfo& tog
   return each;
 }
 
-// Nullopt if the payload would take long and `how` forbids that.
-std::optional<Result<records::ValidatedBatch, AppendRefusal>> validate_payload(
-    ByteView payload, const records::ValidationOptions& options, const Partition::ClientAppend& how) {
+Result<records::ValidatedBatch, AppendRefusal> validate_payload(ByteView payload,
+                                                                const records::ValidationOptions& options,
+                                                                const Partition::ClientAppend& how) {
   auto checked = how.produce_version < records::kFirstProduceWithBatches
                      ? records::validate_message_set(payload, options)
                      : records::validate_produce(payload, options);
   if (checked) return std::move(*checked);
   const bool is_too_large = checked.error().error == records::RecordError::kMessageTooLarge;
   const bool may_expand = payload.size() <= static_cast<std::size_t>(options.max_message_bytes);
-  if (is_too_large && may_expand && !how.may_take_long) return std::nullopt;
-  return unexpected(refusal_of(std::move(checked.error())));
+  AppendRefusal refusal = refusal_of(std::move(checked.error()));
+  if (is_too_large && may_expand && !how.may_take_long) refusal.needs = &work::kComputing;
+  return unexpected(std::move(refusal));
 }
 
 // Adds what the validation has changed when it made `batch` from `payload`.
@@ -84,10 +89,6 @@ void note_rewrite(storage::AppendInfo& info, ByteView payload, const BatchView& 
     info.log_append_time_ms = how.now_ms;
   info.recompressed =
       how.produce_version < records::kFirstProduceWithBatches || batch.codec() != BatchView(payload).codec();
-}
-
-AppendRefusal refusal(const storage::StorageError& error) {
-  return {error_code_of(error.code), error.message, {}};
 }
 
 storage::StorageResult<void> append_lowering_epochs(storage::Log& log, std::span<const BatchView> batches) {
@@ -110,19 +111,19 @@ bool may_lack_stored_records(const storage::Log& log, const TopicRules& rules) {
 
 Partition::Partition(TopicPartition name, Uuid topic_id, std::int32_t broker_id,
                      std::shared_ptr<storage::Log> log, std::shared_ptr<const TopicRules> rules,
-                     Scheduler* group_commit, const ReplicaRules* replicas)
+                     Syncing syncing, const ReplicaRules* replicas)
     : name_(std::move(name)),
       topic_id_(topic_id),
       broker_id_(broker_id),
       log_(std::move(log)),
       watchers_(std::make_shared<WatchList>()),
-      watermark_(std::make_shared<Watermark>(log_, group_commit != nullptr, watchers_, replicas)),
-      group_commit_(group_commit ? std::make_shared<storage::GroupCommit>(
-                                       log_, *group_commit, [watermark = watermark_] { watermark->settle(); },
+      watermark_(std::make_shared<Watermark>(log_, syncing.is_for_each_commit, watchers_, replicas)),
+      group_commit_(syncing.pool ? std::make_shared<storage::GroupCommit>(
+                                       log_, *syncing.pool, [watermark = watermark_] { watermark->settle(); },
                                        [watermark = watermark_] { watermark->lift(); })
                                  : nullptr),
       rules_(std::move(rules)) {
-  watermark_->set_min_in_sync(rules_.load()->min_insync_replicas);
+  set_rules(rules_.load());  // the settings may have changed since the start has loaded the log
 }
 
 Leadership Partition::leadership() const {
@@ -133,12 +134,17 @@ Leadership Partition::leadership() const {
 void Partition::set_rules(std::shared_ptr<const TopicRules> rules) {
   log_->set_config(rules->log);
   watermark_->set_min_in_sync(rules->min_insync_replicas);
+  if (group_commit_) watermark_->set_flush_messages(rules->log->flush_messages);
   rules_.store(std::move(rules));
+  if (is_leader()) advance();
 }
 
 void Partition::apply(const controller::PartitionImage& image) {
   const bool leads = image.leader == broker_id_;
   bool is_new_epoch = false;
+  // After an unclean shutdown, the recovered records may not be synced yet. An error takes the directory
+  // offline.
+  if (leads && !leading_ && !is_durable(log_->log_end_offset())) (void)log_->journal().commit();
   {
     const ExclusiveLock role(role_);
     {
@@ -162,9 +168,6 @@ void Partition::apply(const controller::PartitionImage& image) {
       // An error can be ignored: it is an I/O error that took the directory offline, so later appends fail.
       if (is_new_epoch && !awaits_remote_part_) (void)log_->assign_epoch(image.leader_epoch);
       watermark_->lead(image, broker_id_, is_new_epoch);
-      // After an unclean shutdown, the recovered records may not be synced yet. Errors can be ignored as
-      // above.
-      if (is_new_epoch && group_commit_) (void)group_commit_->commit();
       watermark_->lift();
     } else {
       watermark_->stop_leading();
@@ -176,6 +179,7 @@ void Partition::apply(const controller::PartitionImage& image) {
     leader_epoch_.store(image.leader_epoch, std::memory_order_release);
     leading_.store(leads, std::memory_order_release);
   }
+  if (leads && !is_durable(log_->log_end_offset())) group_commit_->request();
   if (leads) watermark_->settle();
   if (leads && !is_new_epoch) return;
   if (!leads) watermark_->fail_waits(ErrorCode::kNotLeaderOrFollower);
@@ -239,6 +243,10 @@ AppendRefusal Partition::not_leader() const {
   return {ErrorCode::kNotLeaderOrFollower, concat("The leader of ", name_, " is not this broker"), {}};
 }
 
+AppendRefusal Partition::busy() const {
+  return refusal_of({storage::StorageErrorCode::kWouldWait, concat(name_, " is changing its role")});
+}
+
 records::ValidationOptions Partition::validation(const TopicRules& rules, const ClientAppend& how) const {
   records::ValidationOptions options;
   options.topic = name_.topic;
@@ -262,24 +270,18 @@ records::ValidationOptions Partition::validation(const TopicRules& rules, const 
 }
 
 Partition::Appended Partition::append(ByteView payload, const ClientAppend& how) {
-  ASSERT(how.may_take_long);
-  return std::move(*try_append(payload, how));
-}
-
-std::optional<Partition::Appended> Partition::try_append(ByteView payload, const ClientAppend& how) {
   const auto rules = rules_.load();
   if (auto refused = refuse_append(*rules, how)) return unexpected(std::move(*refused));
   auto checked = validate_payload(payload, validation(*rules, how), how);
-  if (!checked) return std::nullopt;
-  if (!*checked) return unexpected(std::move(checked->error()));
-  const BatchView& batch = (*checked)->batch;
-  Appended written = write_and_advance(batch, {.guard = how.guard});
+  if (!checked) return unexpected(std::move(checked.error()));
+  const BatchView& batch = checked->batch;
+  Appended written = write_and_advance(batch, {.guard = how.guard, .waiting = how.waiting});
   if (written) note_rewrite(*written, payload, batch, *rules, how);
   return written;
 }
 
-std::optional<std::vector<Partition::Appended>> Partition::append_all(std::span<const ByteView> payloads,
-                                                                      const ClientAppend& how) {
+std::vector<Partition::Appended> Partition::append_all(std::span<const ByteView> payloads,
+                                                       const ClientAppend& how) {
   const auto rules = rules_.load();
   if (auto refused = refuse_append(*rules, how))
     return std::vector<Appended>(payloads.size(), unexpected(std::move(*refused)));
@@ -290,15 +292,18 @@ std::optional<std::vector<Partition::Appended>> Partition::append_all(std::span<
   validated.reserve(payloads.size());
   for (std::size_t i = 0; i < payloads.size(); ++i) {
     auto checked = validate_payload(payloads[i], options, how);
-    if (!checked) return std::nullopt;
-    if (*checked)
-      batches.push_back(validated.emplace_back(std::move(**checked)).batch);
+    if (checked)
+      batches.push_back(validated.emplace_back(std::move(*checked)).batch);
+    else if (checked.error().needs != nullptr)
+      return {payloads.size(), unexpected(std::move(checked.error()))};
     else
-      answers[i] = unexpected(std::move(checked->error()));
+      answers[i] = unexpected(std::move(checked.error()));
   }
   std::vector<Appended> written;
   {
-    const SharedLock role(role_);
+    if (!role_.try_lock_shared_for(storage::lock_time_of(possible(how.waiting))))
+      return {payloads.size(), unexpected(busy())};
+    const SharedLock role(role_, std::adopt_lock);
     if (takes_appends())
       written = write_all(batches, leader_epoch(), *rules->log, how);
     else
@@ -321,11 +326,12 @@ Partition::Appended Partition::append_own(ByteView batch, const storage::AppendO
   return write_and_advance(BatchView(batch), options);
 }
 
-Partition::Appended Partition::write_and_advance(const BatchView& batch,
-                                                 const storage::AppendOptions& options) {
+Partition::Appended Partition::write_and_advance(const BatchView& batch, storage::AppendOptions options) {
+  options.waiting = possible(options.waiting);
   Appended written;
   {
-    const SharedLock role(role_);
+    if (!role_.try_lock_shared_for(storage::lock_time_of(options.waiting))) return unexpected(busy());
+    const SharedLock role(role_, std::adopt_lock);
     if (!takes_appends()) return unexpected(not_leader());
     written = write(batch, leader_epoch(), options);
   }
@@ -346,6 +352,7 @@ std::vector<Partition::Appended> Partition::write_all(std::span<const BatchView>
   storage::AppendOptions options;
   options.origin = storage::AppendOrigin::kClient;
   options.guard = how.guard;
+  options.waiting = possible(how.waiting);
   if (batches.size() > 1 && size_of(batches) <= config.segment_bytes / kWritesPerSegment) {
     const auto written = log_->append_as_leader(batches, epoch, options);
     if (written && !written->duplicate) return appended_of_each(*written, batches);
@@ -355,7 +362,10 @@ std::vector<Partition::Appended> Partition::write_all(std::span<const BatchView>
   }
   std::vector<Appended> answers;
   answers.reserve(batches.size());
-  for (const BatchView& batch : batches) answers.push_back(write(batch, epoch, options));
+  for (const BatchView& batch : batches) {
+    const bool is_postponed = !answers.empty() && !answers.back() && answers.back().error().needs != nullptr;
+    answers.push_back(is_postponed ? answers.back() : write(batch, epoch, options));
+  }
   return answers;
 }
 
@@ -376,7 +386,7 @@ void Partition::when_committed(std::int64_t offset, Committed done, std::int64_t
 }
 
 void Partition::advance() {
-  if (group_commit_) return group_commit_->request();
+  if (!is_durable(log_->log_end_offset())) return group_commit_->request();
   if (!watermark_->lift()) return;
   // Without followers, the caller wakes the consumers, after its answer to the producer. But a duplicate that
   // came on another thread, just after the write, already waits.
@@ -445,13 +455,13 @@ bool Partition::follows(std::int32_t leader_epoch) const {
 }
 
 template <class Change>
-Result<void, AppendRefusal> Partition::as_follower(std::int32_t leader_epoch, Change change) {
-  {
-    const SharedLock role(role_);
-    if (!follows(leader_epoch))
-      return unexpected(AppendRefusal{ErrorCode::kNotLeaderOrFollower, "the leader has changed", {}});
-    if (auto changed = change(); !changed) return unexpected(refusal(changed.error()));
-  }
+Result<void, AppendRefusal> Partition::as_follower(std::int32_t leader_epoch, Change change,
+                                                   storage::Waiting waiting) {
+  if (!role_.try_lock_shared_for(storage::lock_time_of(waiting))) return unexpected(busy());
+  const SharedLock role(role_, std::adopt_lock);
+  if (!follows(leader_epoch))
+    return unexpected(AppendRefusal{ErrorCode::kNotLeaderOrFollower, "the leader has changed", {}});
+  if (auto changed = change(); !changed) return unexpected(refusal_of(changed.error()));
   return {};
 }
 
@@ -472,12 +482,16 @@ Result<void, AppendRefusal> Partition::copy(std::int32_t leader_epoch, const Cop
     return unexpected(
         AppendRefusal{ErrorCode::kCorruptMessage, "the leader's answer has no valid batch", {}});
   bool is_higher = false;
-  auto done = as_follower(leader_epoch, [&]() -> storage::StorageResult<void> {
+  const storage::Waiting waiting = possible(copied.waiting);
+  const auto change = [&]() -> storage::StorageResult<void> {
     // The response may be to a fetch from before the log was found damaged, or was cut.
     if (!can_copy() || (copied.fetch_offset >= 0 && copied.fetch_offset != log_->log_end_offset()))
       return storage::fail(storage::StorageErrorCode::kDamaged, "this replica is damaged");
+    const bool may_wait = waiting == storage::Waiting::kAllowed;
+    if (!may_wait && (copied.may_lower_epoch || copied.log_start_offset > log_->log_start_offset()))
+      return storage::fail(storage::StorageErrorCode::kWouldWait, "more than an append");
     if (auto written = copied.may_lower_epoch ? append_lowering_epochs(*log_, batches)
-                                              : storage::append_copies(*log_, batches);
+                                              : storage::append_copies(*log_, batches, waiting);
         !written)
       return written;
     if (log_->log_end_offset() >= copied.high_watermark) has_caught_up_ = true;
@@ -485,11 +499,12 @@ Result<void, AppendRefusal> Partition::copy(std::int32_t leader_epoch, const Cop
     log_->raise_high_watermark(copied.high_watermark);
     is_higher = log_->high_watermark() > before;
     const std::int64_t start = std::min(copied.log_start_offset, log_->high_watermark());
-    if (start > log_->log_start_offset())
+    if (may_wait && start > log_->log_start_offset())
       if (auto deleted = log_->delete_records_before(start); !deleted)
         return std::unexpected(deleted.error());
     return {};
-  });
+  };
+  auto done = as_follower(leader_epoch, change, waiting);
   if (is_higher) watchers_->wake();
   return done;
 }

@@ -37,6 +37,14 @@ struct AppendRefusal {
   std::vector<Record> records;
   // The message is one that Kafka sends instead of the error's default message. Otherwise it follows that.
   bool replaces_default = false;
+  // Nothing is wrong, and nothing was appended. The call must be repeated on a thread of this kind.
+  const Work* needs = nullptr;
+};
+
+// Where and when the logs of partitions are synced.
+struct Syncing {
+  Scheduler* pool = nullptr;        // null: every append may wait, and obeys flush.messages itself
+  bool is_for_each_commit = false;  // barnabas.flush=group
 };
 
 // The leadership of a partition, from the metadata log.
@@ -60,10 +68,9 @@ struct Leadership {
 // none of them ends up in an epoch of another leader.
 class Partition {
  public:
-  // `group_commit` syncs the log before an append is committed. If null, an append is committed without a
-  // sync. `replicas` must outlive the partition; null: it has one replica.
+  // `replicas` must outlive the partition; null: it has one replica.
   Partition(TopicPartition name, Uuid topic_id, std::int32_t broker_id, std::shared_ptr<storage::Log> log,
-            std::shared_ptr<const TopicRules> rules, Scheduler* group_commit = nullptr,
+            std::shared_ptr<const TopicRules> rules, Syncing syncing = {},
             const ReplicaRules* replicas = nullptr);
 
   const TopicPartition& name() const { return name_; }
@@ -114,6 +121,7 @@ class Partition {
     std::optional<storage::VerificationGuard> guard = {};
     // False on shared threads: a batch may then expand to at most kQuickBytes.
     bool may_take_long = true;
+    storage::Waiting waiting = storage::Waiting::kAllowed;
   };
   static constexpr std::size_t kQuickBytes = std::size_t{32} << 20;
   // Called before the first write of a transaction. Returns the guard for the append after the transaction
@@ -125,18 +133,16 @@ class Partition {
   // producer and then calls wake_fetches().
   using Appended = Result<storage::AppendInfo, AppendRefusal>;
   Appended append(ByteView payload, const ClientAppend& how);
-  // Returns nullopt and appends nothing if the payload would take long and `how` forbids that.
-  std::optional<Appended> try_append(ByteView payload, const ClientAppend& how);
   // The same for several payloads of one client, in order and, if the log accepts all of them, in one write.
-  std::optional<std::vector<Appended>> append_all(std::span<const ByteView> payloads,
-                                                  const ClientAppend& how);
+  // After a refusal with `needs`, the later payloads get the same one.
+  std::vector<Appended> append_all(std::span<const ByteView> payloads, const ClientAppend& how);
   // Appends a batch that the broker itself creates, for example for a coordinator.
   Appended append_own(ByteView batch, const storage::AppendOptions& options);
   // Whether all records below `offset` are committed, that is, visible to readers and acknowledged to
   // producers that wait for all replicas.
   bool is_committed(std::int64_t offset) const { return log_->high_watermark() >= offset; }
-  // The same for producers that wait for the leader only. False only with group commit, until the sync.
-  bool is_durable(std::int64_t offset) const { return !group_commit_ || log_->durable_end() >= offset; }
+  // The same for producers that wait for the leader only. False only until a required sync.
+  bool is_durable(std::int64_t offset) const { return !watermark_->awaits_sync(offset); }
   // Calls `done` with NONE when is_committed(offset) or is_durable(offset) holds, or with the error that
   // prevents it: immediately if already known, else on another thread. Waiting readers are woken after
   // `done`.
@@ -203,6 +209,8 @@ class Partition {
     std::int64_t log_start_offset = -1;
     std::int64_t fetch_offset = -1;  // if known; the log must still end there
     bool may_lower_epoch = false;    // a batch may have a lower leader epoch than the one before
+    storage::Waiting waiting =
+        storage::Waiting::kAllowed;  // otherwise the caller commits unless is_durable()
   };
   // Appends the leader's records as they are and follows its offsets. NOT_LEADER_OR_FOLLOWER: this broker no
   // longer follows that leader epoch.
@@ -225,7 +233,7 @@ class Partition {
   records::ValidationOptions validation(const TopicRules& rules, const ClientAppend& how) const;
   bool takes_appends() const { return is_leader() && !awaits_remote_part(); }
   AppendRefusal not_leader() const;
-  Appended write_and_advance(const records::BatchView& batch, const storage::AppendOptions& options);
+  Appended write_and_advance(const records::BatchView& batch, storage::AppendOptions options);
   // The caller holds role_ for reading and has checked that this broker leads in `epoch`.
   Appended write(const records::BatchView& batch, std::int32_t epoch, const storage::AppendOptions& options);
   std::vector<Appended> write_all(std::span<const records::BatchView> batches, std::int32_t epoch,
@@ -234,7 +242,12 @@ class Partition {
   void advance();
   // Runs `change` if this broker follows in `leader_epoch`.
   template <class Change>
-  Result<void, AppendRefusal> as_follower(std::int32_t leader_epoch, Change change);
+  Result<void, AppendRefusal> as_follower(std::int32_t leader_epoch, Change change,
+                                          storage::Waiting waiting = storage::Waiting::kAllowed);
+  storage::Waiting possible(storage::Waiting waiting) const {
+    return group_commit_ ? waiting : storage::Waiting::kAllowed;
+  }
+  AppendRefusal busy() const;
   bool follows(std::int32_t leader_epoch) const;
 
   const TopicPartition name_;
@@ -244,7 +257,7 @@ class Partition {
   const std::shared_ptr<WatchList> watchers_;  // shared, because a running sync can outlive the partition
   const std::shared_ptr<WatchList> followers_ = std::make_shared<WatchList>();
   const std::shared_ptr<Watermark> watermark_;
-  const std::shared_ptr<storage::GroupCommit> group_commit_;  // null: commits without a sync
+  const std::shared_ptr<storage::GroupCommit> group_commit_;  // null without a pool
   std::atomic<std::shared_ptr<const TopicRules>> rules_;
   mutable SharedMutex role_;  // held for writing while the next two change
   std::atomic<bool> leading_{false};

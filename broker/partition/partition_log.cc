@@ -80,8 +80,9 @@ class OpenTransactions {
 };
 
 Result<std::int64_t, ErrorCode> append_to(Partition& partition, ByteView batch,
-                                          const storage::AppendOptions& options, std::int32_t timeout_ms,
+                                          storage::AppendOptions options, std::int32_t timeout_ms,
                                           coordinators::CoordinatorLog::Committed committed) {
+  options.waiting = storage::Waiting::kAvoided;  // the caller holds a lock that I/O threads need
   const auto written = partition.append_own(batch, options);
   if (!written) {
     partition_log_logger.error("Appending to ", partition.name(), " failed: ", written.error().message);

@@ -198,9 +198,8 @@ std::shared_ptr<Partition> PartitionManager::open(const controller::TopicImage& 
     return nullptr;
   }
   without_space_.erase(name);
-  (*log)->set_config(rules->log);  // the settings may have changed since the start has loaded the log
-  return std::make_shared<Partition>(name, topic.id, broker_id_, std::move(*log), std::move(rules),
-                                     group_commit_, replicas_);
+  return std::make_shared<Partition>(name, topic.id, broker_id_, std::move(*log), std::move(rules), syncing_,
+                                     replicas_);
 }
 
 void PartitionManager::refresh_rules(const std::string& name) {

@@ -28,14 +28,14 @@ class PartitionManager {
   using RulesOf = std::function<std::shared_ptr<const TopicRules>(const std::string& topic)>;
   using PartitionResult = Result<std::shared_ptr<Partition>, protocol::ErrorCode>;
 
-  // `logs` must outlive the manager. `rules_of` returns the current rules of a topic. `group_commit` and
+  // `logs` must outlive the manager. `rules_of` returns the current rules of a topic. `syncing` and
   // `replicas`: see Partition.
-  PartitionManager(std::int32_t broker_id, storage::LogManager& logs, RulesOf rules_of,
-                   Scheduler* group_commit = nullptr, const ReplicaRules* replicas = nullptr)
+  PartitionManager(std::int32_t broker_id, storage::LogManager& logs, RulesOf rules_of, Syncing syncing = {},
+                   const ReplicaRules* replicas = nullptr)
       : broker_id_(broker_id),
         logs_(logs),
         rules_of_(std::move(rules_of)),
-        group_commit_(group_commit),
+        syncing_(syncing),
         replicas_(replicas) {}
 
   // Called with each partition that may have a new leader, or is no longer here, on the thread that publishes
@@ -100,7 +100,7 @@ class PartitionManager {
   const std::int32_t broker_id_;
   storage::LogManager& logs_;
   const RulesOf rules_of_;
-  Scheduler* const group_commit_;
+  const Syncing syncing_;
   const ReplicaRules* const replicas_;
   RoleChanged on_role_, on_log_;
   EmptiedBelow emptied_below_;

@@ -1,6 +1,7 @@
 // Raises the high watermark of a partition on its leader, and ends the waits for it.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -43,6 +44,11 @@ class Watermark {
   // Another broker leads the partition.
   void note_other_leader() { has_followed_ = true; }
   void set_min_in_sync(std::int32_t replicas) { min_in_sync_ = replicas; }
+  void set_flush_messages(std::int64_t records) {
+    sync_interval_ = after_sync_ ? 1 : std::max<std::int64_t>(records, 1);
+  }
+  // Whether the records below `offset` count only after a sync, because of barnabas.flush or flush.messages.
+  bool awaits_sync(std::int64_t offset) const { return offset - log_->durable_end() >= sync_interval_; }
 
   // Raises the high watermark as far as the in-sync replicas allow. True if it has moved.
   bool lift();
@@ -98,7 +104,10 @@ class Watermark {
   std::int64_t now_ms() const { return rules_ == nullptr ? 0 : rules_->clock.monotonic_ms(); }
   std::int64_t deadline(std::int64_t timeout_ms) const;
   void ask_for_check() REQUIRES(mutex_);
-  std::int64_t own_end() const { return after_sync_ ? log_->durable_end() : log_->log_end_offset(); }
+  std::int64_t own_end() const {
+    const std::int64_t end = log_->log_end_offset();
+    return awaits_sync(end) ? log_->durable_end() : end;
+  }
   bool may_join(std::int32_t broker, std::int64_t broker_epoch) const {
     return rules_ != nullptr && rules_->may_join(broker, broker_epoch);
   }
@@ -108,6 +117,7 @@ class Watermark {
   const std::shared_ptr<WatchList> consumers_;
   const ReplicaRules* const rules_;
   std::atomic<std::int32_t> min_in_sync_{1};
+  std::atomic<std::int64_t> sync_interval_{after_sync_ ? 1 : INT64_MAX};  // in records
   std::atomic<bool> replicated_{false}, has_followed_{false};
   std::atomic<std::int64_t> new_until_ms_{INT64_MIN};
   mutable Mutex mutex_;  // also keeps the higher watermark of two concurrent appends

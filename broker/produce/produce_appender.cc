@@ -33,8 +33,9 @@ std::int64_t log_start_offset_for(ErrorCode refused, const Partition& partition,
 
 }  // namespace
 
-bool ProduceAppender::append(std::span<PlannedWrite> writes, bool may_take_long) {
-  how_.may_take_long = may_take_long;
+const Work* ProduceAppender::append(std::span<PlannedWrite> writes, const Work* thread) {
+  how_.may_take_long = thread == &work::kComputing;
+  how_.waiting = thread == nullptr ? storage::Waiting::kRefused : storage::Waiting::kAllowed;
   TrafficSum traffic(service_.traffic, &TopicTraffic::produced);
   while (done_ < writes.size()) {
     const auto first = writes.begin() + static_cast<std::ptrdiff_t>(done_);
@@ -43,25 +44,27 @@ bool ProduceAppender::append(std::span<PlannedWrite> writes, bool may_take_long)
     const auto last = std::find_if(first + 1, first + most, [&](const PlannedWrite& write) {
       return write.partition != first->partition || write.guard;
     });
-    if (!append_to_one({first, last}, traffic)) return false;
-    done_ += static_cast<std::size_t>(last - first);
+    if (const Work* needed = append_to_one({first, last}, traffic)) return needed;
   }
-  return true;
+  return nullptr;
 }
 
-bool ProduceAppender::append_to_one(std::span<PlannedWrite> writes, TrafficSum& traffic) {
+const Work* ProduceAppender::append_to_one(std::span<PlannedWrite> writes, TrafficSum& traffic) {
   how_.guard = writes.front().guard;
-  if (writes.size() == 1) {
-    auto appended = writes.front().partition->try_append(writes.front().payload, how_);
-    if (appended) note(writes.front(), std::move(*appended), traffic);
-    return appended.has_value();
-  }
+  const auto take = [&](PlannedWrite& write, Partition::Appended&& appended) -> const Work* {
+    if (!appended && appended.error().needs != nullptr) return appended.error().needs;
+    note(write, std::move(appended), traffic);
+    ++done_;
+    return nullptr;
+  };
+  Partition& partition = *writes.front().partition;
+  if (writes.size() == 1) return take(writes.front(), partition.append(writes.front().payload, how_));
   payloads_.clear();
   for (const PlannedWrite& write : writes) payloads_.push_back(write.payload);
-  auto appended = writes.front().partition->append_all(payloads_, how_);
-  if (!appended) return false;
-  for (std::size_t i = 0; i < writes.size(); ++i) note(writes[i], std::move((*appended)[i]), traffic);
-  return true;
+  auto appended = partition.append_all(payloads_, how_);
+  for (std::size_t i = 0; i < writes.size(); ++i)
+    if (const Work* needed = take(writes[i], std::move(appended[i]))) return needed;
+  return nullptr;
 }
 
 void ProduceAppender::note(PlannedWrite& write, Partition::Appended&& appended, TrafficSum& traffic) {

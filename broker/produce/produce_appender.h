@@ -18,12 +18,12 @@ class ProduceAppender {
         from_(from),
         how_{.produce_version = from.version, .required_acks = acks, .now_ms = service.clock.wall_ms()} {}
 
-  // Returns false if the remaining work is slow and may not take long. Then call it again with the same
-  // writes, on a thread that may block.
-  bool append(std::span<PlannedWrite> writes, bool may_take_long);
+  // `thread` is the kind of the calling thread; null for an I/O thread. Returns null when all is done.
+  // Otherwise call it again with the same writes, on a thread of the returned kind.
+  const Work* append(std::span<PlannedWrite> writes, const Work* thread);
 
  private:
-  bool append_to_one(std::span<PlannedWrite> writes, TrafficSum& traffic);
+  const Work* append_to_one(std::span<PlannedWrite> writes, TrafficSum& traffic);
   void note(PlannedWrite& write, Partition::Appended&& appended, TrafficSum& traffic);
   void note_refusal(const PlannedWrite& write, AppendRefusal&& refused);
 

@@ -46,6 +46,25 @@ std::int64_t end_for_epoch(const storage::Log& log, std::int32_t leader_epoch) {
   return log.log_end_offset();
 }
 
+// The next fetch confirms a deletion. A first batch that begins before the start has lowered the stored
+// start.
+bool has_moved_start(const storage::Log& log, const Partition::Copied& copied, std::int64_t start_before) {
+  return log.log_start_offset() > start_before ||
+         (start_before > 0 && copied.fetch_offset == start_before && !copied.records.empty());
+}
+
+bool needs_sync(const Partition& partition, const Partition::Copied& copied, std::int64_t start_before) {
+  return has_moved_start(partition.log(), copied, start_before) ||
+         (!copied.records.empty() && !partition.is_durable(partition.log().log_end_offset()));
+}
+
+// A failure takes the log offline, or leaves the start to the next checkpoint.
+void sync_copy(Partition& partition, const Partition::Copied& copied, std::int64_t start_before) {
+  storage::Log& log = partition.log();
+  if (has_moved_start(log, copied, start_before)) (void)log.inventory().store();
+  if (!partition.is_durable(log.log_end_offset())) (void)log.journal().commit();
+}
+
 void add_question(protocol::ListOffsetsRequest& request, const TopicPartition& name,
                   std::int32_t leader_epoch, std::int64_t timestamp) {
   if (request.topics.empty() || request.topics.back().name != name.topic)
@@ -329,12 +348,40 @@ void ReplicaFetcher::copy(Source& source, std::int64_t offset,
   copied.log_start_offset = data.log_start_offset;
   copied.fetch_offset = offset;
   copied.may_lower_epoch = source.lowers_epoch_from && time() >= *source.lowers_epoch_from;
+  copied.waiting = storage::Waiting::kRefused;
   const std::int64_t start_before = partition->log().log_start_offset();
-  if (const auto done = partition->copy(epoch, copied); !done) {
+  const auto done = partition->copy(epoch, copied);
+  if (done || done.error().needs == nullptr) {
+    note_copy(source, copied, done);
+    if (done && needs_sync(*partition, copied, start_before))
+      work.emplace_back([partition, copied, start_before] { sync_copy(*partition, copied, start_before); });
+    return;
+  }
+  copied.waiting = storage::Waiting::kAllowed;
+  // `records` keeps the bytes of `copied`.
+  work.emplace_back([self = shared_from_this(), partition, epoch, copied, start_before,
+                     records = data.records] {
+    auto late = partition->copy(epoch, copied);
+    if (late) sync_copy(*partition, copied, start_before);
+    self->environment_.loop->post([self, key = key_of(*partition), epoch, copied, late = std::move(late)] {
+      self->due_.insert(key);
+      const auto found = self->sources_.find(key);
+      if (found != self->sources_.end() && found->second.leader_epoch == epoch)
+        self->note_copy(found->second, copied, late);
+    });
+  });
+}
+
+// Uses only the size of the records.
+void ReplicaFetcher::note_copy(Source& source, const Partition::Copied& copied,
+                               const Result<void, AppendRefusal>& done) {
+  const Partition& partition = *source.partition;
+  if (!done) {
     // The log has refused a lower epoch. If its own last one is above the leader's, that is no surprise.
     if (done.error().error == ErrorCode::kFencedLeaderEpoch && !source.lowers_epoch_from)
-      source.lowers_epoch_from =
-          partition->log().leader_epochs().latest() > epoch ? time() : time() + kRefusalOfLowerEpoch;
+      source.lowers_epoch_from = partition.log().leader_epochs().latest() > source.leader_epoch
+                                     ? time()
+                                     : time() + kRefusalOfLowerEpoch;
     if (done.error().error != ErrorCode::kNotLeaderOrFollower) pause(source, done.error().message);
     return;
   }
@@ -342,20 +389,12 @@ void ReplicaFetcher::copy(Source& source, std::int64_t offset,
   if (!copied.records.empty()) source.lowers_epoch_from.reset();
   if (source.epoch_check == EpochCheck::kOpen) source.epoch_check = EpochCheck::kPassed;
   const std::int64_t lag =
-      std::max<std::int64_t>(copied.high_watermark - partition->log().log_end_offset(), 0);
+      std::max<std::int64_t>(copied.high_watermark - partition.log().log_end_offset(), 0);
   source.is_caught_up = lag == 0;
   source.lag->store(lag, std::memory_order_relaxed);
+  if (copied.records.empty()) return;
   copied_bytes_.add(std::ssize(copied.records));
-  if (partition->is_throttled_follower())
-    environment_.quota.record(static_cast<std::int64_t>(copied.records.size()));
-  // The next fetch confirms the deletion. A failure takes the log offline, or leaves it to the next
-  // checkpoint. A first batch that begins before the start has lowered the stored start.
-  const bool has_begun = start_before > 0 && offset == start_before && !copied.records.empty();
-  if (partition->log().log_start_offset() > start_before || has_begun)
-    work.emplace_back([partition] { (void)partition->log().inventory().store(); });
-  if (settings_.syncs && !copied.records.empty())
-    work.emplace_back(
-        [partition] { (void)partition->log().journal().commit(); });  // a failure takes the log offline
+  if (partition.is_throttled_follower()) environment_.quota.record(std::ssize(copied.records));
 }
 
 void ReplicaFetcher::ask_offset(const Source& source, std::int64_t timestamp,

@@ -32,7 +32,6 @@ struct FetcherSettings {
   std::int32_t bytes_min = 1;                  // replica.fetch.min.bytes
   std::int32_t bytes_max = 10 << 20;           // replica.fetch.response.max.bytes
   std::int32_t partition_bytes_max = 1 << 20;  // replica.fetch.max.bytes
-  bool syncs = false;                          // barnabas.flush=group: copied records are on disk first
 };
 
 // See TieredStorage::skip_remote_part.
@@ -40,7 +39,7 @@ using SkipRemotePart = std::function<void(std::shared_ptr<Partition>, const Part
                                           std::function<void(std::string)>)>;
 
 // Has one fetch under way at any time. Its state belongs to the loop's thread, where it appends what it has
-// fetched, like a producer's request; truncations and syncs run on the pool. Held by its callbacks, too.
+// fetched, like a producer's request; whatever may sync runs on the pool. Held by its callbacks, too.
 class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
  public:
   struct Environment {
@@ -116,6 +115,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   void take(const ReplicaKey& key, const protocol::FetchResponse::PartitionData& data, Work& work);
   void copy(Source& source, std::int64_t offset, const protocol::FetchResponse::PartitionData& data,
             Work& work);
+  void note_copy(Source& source, const Partition::Copied& copied, const Result<void, AppendRefusal>& done);
   void finish(Work work);
   void pause(Source& source, std::string_view why);
   // Finds out which records the leader has, after it has refused an offset.

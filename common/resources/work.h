@@ -16,16 +16,18 @@ struct Work {
 namespace work {
 
 // These are the queues of Scheduler::run_blocking().
-inline constexpr Work kSyncs{"syncs", 4};                // for which producers wait
-inline constexpr Work kDiskReads{"disk-reads", 4};       // that miss the page cache
-inline constexpr Work kReplication{"replication", 4};    // a follower's writes; the metadata
+inline constexpr Work kSyncs{"syncs", 4};              // for which producers wait
+inline constexpr Work kJournals{"journals", 4};        // their syncs, which do not wait behind those of logs
+inline constexpr Work kAppends{"appends", 16};         // that must sync, or wait for a thread that does
+inline constexpr Work kDiskReads{"disk-reads", 4};     // that miss the page cache
+inline constexpr Work kReplication{"replication", 4};  // a follower's writes; the metadata
 inline constexpr Work kCoordinators{"coordinators", 4};  // the loads of their partitions
 inline constexpr Work kMaintenance{"maintenance", 4};    // retention, checkpoints, moves, repairs
 inline constexpr Work kComputing{"computing", 4};        // large compressed batches, patterns of groups
 inline constexpr Work kLookups{"lookups", 4};            // host names; probes of other nodes
 inline constexpr Work kLogins{"logins", 4};              // passwords, keys of tokens, certificates
-inline constexpr Work kScheduled[] = {kSyncs,       kDiskReads, kReplication, kCoordinators,
-                                      kMaintenance, kComputing, kLookups,     kLogins};
+inline constexpr Work kScheduled[] = {kSyncs,        kJournals,    kAppends,   kDiskReads, kReplication,
+                                      kCoordinators, kMaintenance, kComputing, kLookups,   kLogins};
 
 // Kafka's settings for tiered storage replace these numbers.
 inline constexpr Work kRemoteCopies{"remote-copy", 10};

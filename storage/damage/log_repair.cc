@@ -385,7 +385,20 @@ void LogRepair::note_loss(const Damage& lost) {
                            done.error().to_string());
 }
 
-StorageResult<void> append_copies(Log& log, std::span<const records::BatchView> batches) {
+StorageResult<void> append_copies(Log& log, std::span<const records::BatchView> batches, Waiting waiting) {
+  if (waiting != Waiting::kAllowed) {
+    if (batches.empty()) return {};
+    const std::int64_t end = log.log_end_offset();
+    std::int64_t bytes = 0;
+    for (const records::BatchView& batch : batches) bytes += std::ssize(batch.bytes());
+    if (batches.front().base_offset() < end || batches.back().last_offset() - end > INT32_MAX ||
+        (batches.size() > 1 && bytes > log.config()->segment_bytes) ||
+        std::ranges::any_of(batches, is_filler))
+      return fail(StorageErrorCode::kWouldWait, "these batches need more than one append");
+    const auto written =
+        log.append_as_follower(batches, {.origin = AppendOrigin::kReplication, .waiting = waiting});
+    return written ? StorageResult<void>() : std::unexpected(written.error());
+  }
   std::optional<Damage> lost;
   for (const records::BatchView& batch : batches)
     if (is_filler(batch))

@@ -19,7 +19,9 @@ LeaderEpochCache epochs_of(const Log& log);
 
 // Log::append_as_follower for any number of batches, which may need several segments. If the log ends inside
 // the first batch, that batch replaces the end. Fillers among them are noted as a loss.
-StorageResult<void> append_copies(Log& log, std::span<const records::BatchView> batches);
+// After kWouldWait, the log is unchanged.
+StorageResult<void> append_copies(Log& log, std::span<const records::BatchView> batches,
+                                  Waiting waiting = Waiting::kAllowed);
 
 // Changes a log's damage, and the files that depend on it. It keeps no state: the damage is in the log's
 // inventory, so a repair continues after a restart. Thread-safe; all calls may block. The log outlives it.

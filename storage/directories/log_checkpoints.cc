@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/logging.h"
+#include "common/strings/text.h"
 
 namespace barnabas::storage {
 namespace {
@@ -91,12 +92,20 @@ void LogCheckpoints::store_after_recovery() {
       write_recovery_points(*directory);
 }
 
-void LogCheckpoints::forget(LogDirectory& directory, const TopicPartition& partition) {
+StorageResult<void> LogCheckpoints::forget(LogDirectory& directory, const TopicPartition& partition) {
   const MutexLock lock(mutex_);
-  if (!directory.checkpoints_name(partition)) return;
+  if (!directory.checkpoints_name(partition)) return {};
   write_recovery_points(directory);
   write_high_watermarks(directory);
-  erase_cleaner_offset(directory, partition);
+  // An earlier attempt may have changed only the memory.
+  OffsetMap& cleaned = cleaner_offsets_[&directory];
+  cleaned.erase(partition);
+  if (directory.checkpoints_name(partition))
+    log_dirs_.failed(directory, directory.write_offsets(LogDirectory::kCleanerOffsets, cleaned));
+  if (!directory.checkpoints_name(partition)) return {};
+  if (!directory.is_online()) return fail(StorageErrorCode::kDirectoryOffline, directory.path());
+  return fail(StorageErrorCode::kNoSpace,
+              concat("the checkpoints in ", directory.path(), " cannot be written"));
 }
 
 // Returns true if all logs of the directory are completely on disk.

@@ -22,7 +22,8 @@ class LogCheckpoints {
   void store_after_recovery();
   void store_high_watermarks();
   // After a crash, a new log must not get the checkpointed offsets of an earlier one of the same name.
-  void forget(LogDirectory& directory, const TopicPartition& partition);
+  // So it may be created only if this succeeds.
+  StorageResult<void> forget(LogDirectory& directory, const TopicPartition& partition);
   // Closes all logs, between their last checkpoints. See LogManager::shutdown.
   void stop_cleanly(std::int64_t broker_epoch);
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <list>
+#include <unordered_set>
 
 #include "common/encoding/hex.h"
 #include "common/logging.h"
@@ -151,7 +153,7 @@ struct LogManager::Loading {
     return true;
   }
 
-  std::vector<std::unique_ptr<Checkpoints>> offsets;
+  std::list<std::pair<LogDirectory*, Checkpoints>> offsets;
   std::vector<Job> jobs;
   std::unordered_map<TopicPartition, std::vector<FoundCopy>> copies;  // if there are several directories
   mutable std::atomic<std::size_t> next{0}, loaded{0}, recovered{0}, strays{0};
@@ -168,7 +170,7 @@ bool LogManager::prepare_directory(LogDirectory& directory, Loading& loading) {
   const auto clean = directory.take_clean_shutdown();
   if (!clean) return go_offline(clean.error());
   if (const auto opened = directory.journal->open(*clean); !opened) return go_offline(opened.error());
-  auto& offsets = *loading.offsets.emplace_back(std::make_unique<Checkpoints>());
+  auto& offsets = loading.offsets.emplace_back(&directory, Checkpoints()).second;
   const auto read = [&](std::string_view name, OffsetMap& into) {
     auto found = directory.read_offsets(name);
     if (found) {
@@ -213,6 +215,24 @@ bool LogManager::prepare_directory(LogDirectory& directory, Loading& loading) {
   return true;
 }
 
+// A file system without a journal of its own can lose a new folder although its name was synced.
+void LogManager::restore_new_folders(Loading& loading, const LoadPlan& plan) {
+  std::unordered_set<TopicPartition> found;
+  for (const Loading::Job& job : loading.jobs) found.insert(job.partition);
+  for (const auto& [directory, offsets] : loading.offsets)
+    for (const auto& [partition, topic_id] : directory->journal->new_logs_of_last_run()) {
+      const bool is_here = loading.offsets.size() == 1 ||
+                           (plan.directory_of && plan.directory_of(partition) == directory->id());
+      if (found.contains(partition) || offsets.recovery_points.contains(partition) || !is_here ||
+          plan.is_stray(partition, topic_id))
+        continue;
+      const std::string name = partition.to_string();
+      if (const auto made = files_.make_directory(join_path(directory->path(), name)); !made)
+        return log_dirs_.set_offline(directory->path(), made.error().to_string());
+      loading.jobs.push_back({directory, partition, name, &offsets});
+    }
+}
+
 StorageResult<LoadReport> LogManager::load(const LoadPlan& plan) {
   const std::int64_t begun_ms = clock_.monotonic_ms();
   Loading loading;
@@ -220,6 +240,7 @@ StorageResult<LoadReport> LogManager::load(const LoadPlan& plan) {
   for (const auto& directory : log_dirs_.all())
     if (directory->is_online() && directory->holds_partitions)
       directories += prepare_directory(*directory, loading) ? 1 : 0;
+  if (plan.is_stray && log_dirs_.offline_paths().empty()) restore_new_folders(loading, plan);
   for (const Loading::Job& job : loading.jobs)
     if (directories > 1 && plan.directory_of && !job.is_future())
       loading.copies[job.partition].push_back(job.as_copy(plan));
@@ -256,6 +277,11 @@ StorageResult<std::shared_ptr<Log>> LogManager::open_and_replay(LogDirectory& di
   auto log =
       open_log(environment_, {partition, {}, join_path(directory.path(), name)}, std::move(config), options);
   if (!log || name.ends_with(kFuture)) return log;
+  // After kill -9, a log that has used the journal from its start may have nothing on disk yet.
+  if (directory.journal->has(partition) && (*log)->recovery_point() == 0) {
+    (*log)->folder().note_new_names();
+    if (!(*log)->topic_id().is_zero()) (*log)->folder().note_new_metadata();
+  }
   if (auto done = (*log)->journal().replay(*directory.journal); !done) return std::unexpected(done.error());
   (*log)->raise_high_watermark(options.high_watermark);
   (*log)->journal().use(directory.journal.get(), config_.uses_journal);
@@ -372,7 +398,7 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
                                 ? preferred->second
                                 : log_dirs_.choose(directory_id);
   if (directory == nullptr) return fail(StorageErrorCode::kDirectoryOffline, "no log directory is online");
-  checkpoints_.forget(*directory, partition);
+  if (auto done = checkpoints_.forget(*directory, partition); !done) return std::unexpected(done.error());
   if (auto done = directory->journal->forget(partition); !done) return std::unexpected(done.error());
   const std::string path = join_path(directory->path(), partition.to_string());
   if (auto made = files_.make_directory(path); !made && made.error().code == EEXIST) {
@@ -394,7 +420,12 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
   // Without the mark, a start that finds both copies may ask the operator to choose.
   if (!log_dirs_.offline_paths().empty())
     (void)files_.open(join_path(path, kSuccessorName), OpenMode::kCreate);
-  (*log)->journal().use(directory->journal.get(), config_.uses_journal);
+  // The journal would not restore the mark. Without a reserve, a full disk could prevent the first flush.
+  if (config_.uses_journal && config_.reserve.bytes != 0 && log_dirs_.offline_paths().empty() &&
+      !files_.is_shared(path))
+    (*log)->journal().use_from_start(*directory->journal);
+  else
+    (*log)->journal().use(directory->journal.get(), config_.uses_journal);
   preferred_.erase(partition);
   table_.add({*log, directory}, Role::kCurrent);
   return log;
@@ -466,7 +497,7 @@ StorageResult<bool> LogManager::begin_move(const TopicPartition& partition, cons
   for (const auto& other : log_dirs_.all())
     if (!other->is_online() && other->holds_partitions)
       return fail(StorageErrorCode::kDirectoryOffline, concat(other->path(), " is offline"));
-  checkpoints_.forget(*target, partition);
+  if (auto done = checkpoints_.forget(*target, partition); !done) return std::unexpected(done.error());
   if (auto done = target->journal->forget(partition); !done) return std::unexpected(done.error());
   const std::string directory = join_path(path, free_name(partition.to_string(), "-future"));
   if (auto made = files_.make_directory(directory); !made) {

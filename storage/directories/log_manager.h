@@ -164,6 +164,7 @@ class LogManager {
   using Role = LogTable::Role;
   struct Loading;
   bool prepare_directory(LogDirectory& directory, Loading& loading);
+  void restore_new_folders(Loading& loading, const LoadPlan& plan);
   void load_partition(const Loading& loading, std::size_t job, const LoadPlan& plan);
   // Opens the log in the folder `name`, and completes it from the journal unless it is a future replica.
   StorageResult<std::shared_ptr<Log>> open_and_replay(LogDirectory& directory,

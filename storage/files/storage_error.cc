@@ -28,6 +28,8 @@ std::string_view to_string(StorageErrorCode code) {
       return "invalid leader epoch";
     case StorageErrorCode::kNoSpace:
       return "not possible for now";
+    case StorageErrorCode::kWouldWait:
+      return "busy log";
     case StorageErrorCode::kDamaged:
       return "damaged replica";
     case StorageErrorCode::kIo:

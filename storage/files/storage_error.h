@@ -33,6 +33,7 @@ enum class StorageErrorCode : std::uint8_t {
   kClosed,               // the log is closed or deleted
   kOnlyRemote,           // a follower asks for records that only the object store has
   kStoreUnavailable,     // the object store has not answered
+  kWouldWait,            // an append needs more than its Waiting allows; the log is unchanged
 };
 
 std::string_view to_string(StorageErrorCode code);

@@ -98,7 +98,7 @@ IoResult<void> Journal::read_file_of_last_run(std::uint64_t number) {
       std::vector<Place>& places = of_last_run_[partition];
       // The log was truncated, so the entry that cancels the earlier ones must be damaged.
       if (!places.empty() && (*entry)->from < places.back().end) places.clear();
-      places.push_back({number, position, end_of(**entry)});
+      places.push_back({number, position, end_of(**entry), (*entry)->from, (*entry)->topic_id});
       old_names_.insert(partition);
     }
   }
@@ -127,6 +127,14 @@ StorageResult<void> Journal::replay(const TopicPartition& partition,
     if (auto done = take(**entry); !done) return done;
   }
   return {};
+}
+
+std::unordered_map<TopicPartition, Uuid> Journal::new_logs_of_last_run() const {
+  std::unordered_map<TopicPartition, Uuid> found;
+  const MutexLock lock(mutex_);
+  for (const auto& [partition, places] : of_last_run_)
+    if (places.front().from == 0) found.emplace(partition, places.front().topic_id);
+  return found;
 }
 
 // --- new entries ---
@@ -187,6 +195,11 @@ StorageResult<void> Journal::write_taken() {
       file_ = std::move(*file);
       file_bytes_ = 0;
     }
+    if (has_new_folder_.exchange(false))
+      if (auto done = files_.sync_directory(directory_); !done) {
+        has_new_folder_ = true;
+        return failure(done.error(), true);
+      }
     seal_entries(taken_);
     if (auto done = file_->write_at(file_bytes_, ByteView(taken_)); !done) return failure(done.error());
     if (auto done = file_->sync_data(); !done) return failure(done.error(), true);
@@ -207,7 +220,8 @@ StorageResult<void> Journal::write_taken() {
 void Journal::sync_later(Scheduler& pool, Done done) {
   const MutexLock lock(mutex_);
   waiting_.push_back(std::move(done));
-  if (!std::exchange(is_running_, true)) pool.run_blocking(work::kSyncs, [this, &pool] { run_syncs(pool); });
+  if (!std::exchange(is_running_, true))
+    pool.run_blocking(work::kJournals, [this, &pool] { run_syncs(pool); });
 }
 
 void Journal::run_syncs(Scheduler& pool) {
@@ -223,7 +237,7 @@ void Journal::run_syncs(Scheduler& pool) {
     for (Done& done : served) done(synced);
     served.clear();
   }
-  pool.run_blocking(work::kSyncs, [this, &pool] { run_syncs(pool); });
+  pool.run_blocking(work::kJournals, [this, &pool] { run_syncs(pool); });
 }
 
 // --- checkpoints ---

@@ -1,6 +1,7 @@
 // One file for the recent appends of all logs in a directory, so that one sync makes them all durable.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -48,6 +49,11 @@ class Journal {
   StorageResult<void> replay(const TopicPartition& partition,
                              FunctionRef<StorageResult<void>(const JournalEntry&)> take);
 
+  // The partitions whose entries of the last run begin at offset 0, with the ids of their topics.
+  std::unordered_map<TopicPartition, Uuid> new_logs_of_last_run() const EXCLUDES(mutex_);
+
+  // The next sync also makes the names of the directory's folders durable.
+  void note_new_folder() { has_new_folder_ = true; }
   // Adds an entry in memory; `append_batches` supplies its batches. False if the journal is too large.
   bool add(const JournalEntry& entry, FunctionRef<void(Buffer&)> append_batches) EXCLUDES(mutex_);
   // Makes all entries that were added before the call durable, here or in their logs.
@@ -71,6 +77,8 @@ class Journal {
     std::uint64_t file = 0;
     std::int64_t position = 0;
     std::int64_t end = 0;  // the offset after the entry's records
+    std::int64_t from = 0;
+    Uuid topic_id;
   };
 
   std::string path_of(std::uint64_t number) const;
@@ -93,6 +101,7 @@ class Journal {
   const Flush flush_;
   const Listeners listeners_;
 
+  std::atomic<bool> has_new_folder_ = false;
   Mutex checkpoint_ ACQUIRED_BEFORE(io_);  // one checkpoint at a time
   Mutex io_ ACQUIRED_BEFORE(mutex_);
   std::set<std::uint64_t> numbers_ GUARDED_BY(io_);  // of all files; those below `number_` are old

@@ -22,12 +22,6 @@ void GroupCommit::wait(std::int64_t offset, Done done) {
   start();
 }
 
-StorageResult<void> GroupCommit::commit() {
-  auto synced = log_->journal().commit();
-  if (synced) raise();
-  return synced;
-}
-
 void GroupCommit::raise() {
   if (raise_)
     raise_();

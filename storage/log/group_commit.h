@@ -12,7 +12,7 @@
 
 namespace barnabas::storage {
 
-// One per log that this broker leads under barnabas.flush=group. Thread-safe. Held by shared_ptr, also by the
+// One per log, for barnabas.flush=group and flush.messages. Thread-safe. Held by shared_ptr, also by the
 // sync under way: that of the journal, or else the log's own. Requests that arrive meanwhile are covered by
 // the next one. Consumers never read records that a power loss could remove, because only a sync raises the
 // high watermark. The scheduler must outlive it.
@@ -36,8 +36,6 @@ class GroupCommit : public std::enable_shared_from_this<GroupCommit> {
   // otherwise on the pool after the next sync and the raise of the high watermark. On an error the write must
   // not be acknowledged: kUnexpectedOffset if the log was truncated below `offset`, or the error of the sync.
   void wait(std::int64_t offset, Done done);
-  // Syncs on the calling thread and raises the high watermark.
-  StorageResult<void> commit();
 
  private:
   struct Waiter {

@@ -56,6 +56,15 @@ std::int64_t bytes_of(std::span<const BatchView> batches) {
   return static_cast<std::int64_t>(bytes);
 }
 
+std::unexpected<StorageError> would_wait(const TopicPartition& partition) {
+  return fail(StorageErrorCode::kWouldWait, concat(partition, " is waiting for its disk"));
+}
+
+// Positions and offsets within a segment have 31 bits.
+bool overflows(const Segment& active, std::int64_t bytes, const AppendInfo& info) {
+  return std::max(active.size() + bytes, info.last_offset - active.base_offset()) > INT32_MAX;
+}
+
 // Passes each batch to `take` as the log holds it: its offsets, its patched head and the rest. Without an
 // epoch, the batches are unchanged.
 template <class Take>
@@ -147,7 +156,8 @@ StorageResult<AppendInfo> Log::append(std::span<const BatchView> batches,
   if (!info || batches.empty()) return info;
   // A duplicate waits too, because the first copy may not be on disk yet. Without the writer mutex, other
   // appends continue and share the sync.
-  if (options.flush || log_end_offset() - durable_end() >= config->flush_messages)
+  if (options.flush ||
+      (options.waiting == Waiting::kAllowed && log_end_offset() - durable_end() >= config->flush_messages))
     if (auto done = flusher_.flush_to(info->last_offset + 1); !done) return std::unexpected(done.error());
   return info;
 }
@@ -155,7 +165,8 @@ StorageResult<AppendInfo> Log::append(std::span<const BatchView> batches,
 StorageResult<AppendInfo> Log::write(std::span<const BatchView> batches,
                                      std::optional<std::int32_t> leader_epoch, const AppendOptions& options,
                                      const LogConfig& config) {
-  const MutexLock writer(locks_.writer());
+  if (!locks_.writer().try_lock_for(lock_time_of(options.waiting))) return would_wait(partition());
+  const MutexLock writer(locks_.writer(), std::adopt_lock);
   if (auto done = folder_.check_open(); !done) return std::unexpected(done.error());
   const AppendInfo info = describe(batches, leader_epoch.has_value(), options);
   if (batches.empty()) return info;
@@ -178,7 +189,8 @@ StorageResult<AppendInfo> Log::write(std::span<const BatchView> batches,
   if (const auto limit = config.segment_bytes; leader_epoch && bytes > limit)
     return fail(StorageErrorCode::kBatchTooLarge,
                 concat("an append of ", bytes, " bytes exceeds the segment size of ", limit));
-  if (auto done = make_room(bytes, info, config); !done) return std::unexpected(done.error());
+  if (auto done = make_room(bytes, info, config, options.waiting); !done)
+    return std::unexpected(done.error());
   if (auto ready = segment_list_.for_writer().back()->prepare(!changes_.completed.empty()); !ready)
     return folder_.io_failure(ready.error());
   if (auto done = write_batches(batches, leader_epoch, options); !done) return std::unexpected(done.error());
@@ -256,8 +268,7 @@ IoResult<bool> Log::must_roll(const Segment& active, std::int64_t bytes, const A
                               const LogConfig& config) const {
   const std::int64_t size = active.size();
   if (size + bytes > config.segment_bytes && size > 0) return true;
-  if (size + bytes > std::numeric_limits<std::int32_t>::max()) return true;
-  if (info.last_offset - active.base_offset() > std::numeric_limits<std::int32_t>::max()) return true;
+  if (overflows(active, bytes, info)) return true;
   if (size > 0) {
     const auto first = active.first_batch_timestamp();
     // A damaged first batch must not prevent the start of the next segment.
@@ -273,12 +284,21 @@ IoResult<bool> Log::must_roll(const Segment& active, std::int64_t bytes, const A
   return active.index_full(config.segment_index_bytes);
 }
 
-StorageResult<void> Log::make_room(std::int64_t bytes, const AppendInfo& info, const LogConfig& config) {
+StorageResult<void> Log::make_room(std::int64_t bytes, const AppendInfo& info, const LogConfig& config,
+                                   Waiting waiting) {
   const auto& segments = segment_list_.for_writer();
   if (segments.empty()) return add_segment(log_end_offset());
   const auto roll = must_roll(*segments.back(), bytes, info, config);
   if (!roll) return folder_.io_failure(roll.error());
   if (!*roll) return {};
+  // These are the cases in which roll_to() syncs.
+  if (waiting != Waiting::kAllowed &&
+      (segments.size() == 1 || inventory_.may_hide_gap_at(log_end_offset()) || journal_.may_have_records() ||
+       lacks_appends(files(), *segments.back()))) {
+    if (waiting == Waiting::kRefused) return would_wait(partition());
+    flusher_.postpone_roll();
+    return overflows(*segments.back(), bytes, info) ? would_wait(partition()) : StorageResult<void>();
+  }
   // If the batches follow a gap, the new segment begins with it. Between segments, it would need a sync.
   const bool fits = info.last_offset - log_end_offset() <= std::numeric_limits<std::int32_t>::max();
   return roll_to(fits ? log_end_offset() : info.first_offset);
@@ -300,7 +320,7 @@ StorageResult<void> Log::add_segment(std::int64_t base_offset) {
   return {};
 }
 
-StorageResult<void> Log::roll_to(std::int64_t base_offset) {
+StorageResult<void> Log::roll_to(std::int64_t base_offset, bool is_prepared) {
   Segment& active = *segment_list_.for_writer().back();
   if (active.size() == 0 && active.base_offset() == base_offset) {
     active.reset_indexes();
@@ -309,19 +329,16 @@ StorageResult<void> Log::roll_to(std::int64_t base_offset) {
   ASSERT(base_offset > active.base_offset());
   if (auto done = put_back_active(*this); !done) return done;
   // The journal restores only the end of a log.
-  if (journal_.may_have_records())
+  if (!is_prepared && journal_.may_have_records())
     if (auto done = flusher_.flush_to(log_end_offset()); !done) return done;
   if (auto done = active.store_indexes(); !done) return folder_.io_failure(done.error());
-  if (inventory_.is_missing()) {
+  if (inventory_.may_hide_gap_at(base_offset)) {
     auto done = active.files().sync_log();
     if (done) done = files().sync_directory(directory());
     if (!done) return folder_.sync_failure(done.error());
-  } else if (segment_list_.for_writer().size() == 1) {
-    if (auto done = inventory_.begin(); !done) return folder_.io_failure(done.error());
-    // A power loss must not leave a new log that seems to begin with its second segment. Nor may it
-    // lose the inventory: a recovery would then take a lost end of the first segment for a compaction's gap.
-    if (auto done = files().sync_directory(directory()); !done) return folder_.sync_failure(done.error());
   }
+  if (!is_prepared && segment_list_.for_writer().size() == 1 && !inventory_.is_missing())
+    if (auto done = inventory_.begin(); !done) return done;
   producers_.set_end_offset(base_offset);
   if (auto done = producers_.take_snapshot(base_offset); !done) return done;
   auto added = add_segment(base_offset);
@@ -736,6 +753,9 @@ void Log::advance_log_start(std::int64_t offset) {
 }
 
 StorageResult<std::int64_t> Log::delete_records_before(std::int64_t offset) {
+  // The flush below then has nothing to do, so appends do not wait for it.
+  if (offset <= high_watermark() && !folder_.is_closed() && journal_.may_have_records())
+    if (auto done = flusher_.flush_to(offset); !done) return std::unexpected(done.error());
   const MutexLock writer(locks_.writer());
   if (auto done = folder_.check_open(); !done) return std::unexpected(done.error());
   if (offset < 0 || offset > high_watermark())
@@ -753,6 +773,7 @@ StorageResult<std::int64_t> Log::delete_records_before(std::int64_t offset) {
 void Log::note_truncation(std::int64_t offset) {
   const MutexLock state(locks_.state());
   segment_list_.note_truncation(offset);
+  inventory_.distrust_checkpoints_to(log_end_offset());
   tiering_.forget_copies();
 }
 

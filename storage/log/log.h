@@ -142,7 +142,8 @@ class Log {
   // Returns a segment that is not in the list and has no file yet.
   SegmentPtr new_segment(std::int64_t base_offset, std::string_view suffix = "") const EXCLUDES(log_state);
   StorageResult<void> add_segment(std::int64_t base_offset) REQUIRES(log_writer);
-  StorageResult<void> roll_to(std::int64_t base_offset) REQUIRES(log_writer);
+  // `is_prepared`: the caller has done the syncs, as LogFlusher does for a postponed roll.
+  StorageResult<void> roll_to(std::int64_t base_offset, bool is_prepared = false) REQUIRES(log_writer);
   void advance_log_start(std::int64_t offset);
   void note_truncation(std::int64_t offset);
   StorageResult<void> truncate_locked(std::int64_t offset) REQUIRES(log_swap, log_writer);
@@ -165,8 +166,8 @@ class Log {
                                       const AppendOptions& options) REQUIRES(log_writer);
   IoResult<bool> must_roll(const Segment& active, std::int64_t bytes, const AppendInfo& info,
                            const LogConfig& config) const;
-  StorageResult<void> make_room(std::int64_t bytes, const AppendInfo& info, const LogConfig& config)
-      REQUIRES(log_writer);
+  StorageResult<void> make_room(std::int64_t bytes, const AppendInfo& info, const LogConfig& config,
+                                Waiting waiting) REQUIRES(log_writer);
   StorageResult<void> write_batches(std::span<const records::BatchView> batches,
                                     std::optional<std::int32_t> leader_epoch, const AppendOptions& options)
       REQUIRES(log_writer);

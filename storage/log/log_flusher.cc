@@ -42,7 +42,30 @@ StorageResult<void> LogFlusher::flush_to(std::int64_t offset) {
   return flush_locked(FlushExtent::kRecords);
 }
 
+// Syncs before it locks the writer mutex. The journal is paused, so later records are committed only by syncs
+// of the log, which include the closed segment.
+StorageResult<void> LogFlusher::roll_beside_appends() {
+  if (log_.folder().is_closed()) return {};
+  if (log_.journal().may_have_records())
+    if (auto done = flush_to(log_.log_end_offset()); !done) return done;
+  if (log_.segment_list().copy().size() == 1 && !log_.inventory().is_missing())
+    if (auto done = log_.inventory().begin(); !done) return done;
+  const MutexLock writer(log_.locks().writer());
+  owes_roll_ = false;
+  if (auto done = log_.folder().check_open(); !done) return done;
+  const auto& segments = log_.segment_list().for_writer();
+  if (segments.empty() || segments.back()->size() == 0) return {};
+  return log_.roll_to(log_.log_end_offset(), /*is_prepared=*/true);
+}
+
 StorageResult<void> LogFlusher::flush_if_due() {
+  if (owes_roll_) {
+    const MutexLock swap(log_.locks().swap());
+    log_.journal().set_paused(true);
+    const auto done = roll_beside_appends();
+    log_.journal().set_paused(false);
+    if (!done) return done;
+  }
   // A removed file takes space for as long as it is open.
   if (log_.folder().lacks_space())
     if (auto done = notice_removed_segments(log_); !done) return done;

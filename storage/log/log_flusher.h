@@ -25,7 +25,7 @@ class LogFlusher {
   StorageResult<void> flush();
   StorageResult<void> flush_to(std::int64_t offset);
   // Flushes if flush.ms has passed since the first unflushed append. Otherwise flushes the segments that were
-  // closed since the last flush.
+  // closed since the last flush. Before that, it carries out a postponed roll.
   StorageResult<void> flush_if_due();
   StorageResult<void> flush_locked(FlushExtent extent) REQUIRES(log_flusher);
   // Call this after a roll that has left a gap, at which a recovery would otherwise end the log.
@@ -40,13 +40,16 @@ class LogFlusher {
       unflushed_since_ms_.compare_exchange_strong(since, clock.monotonic_ms());
   }
   void note_roll() { rolled_.store(true); }
+  void postpone_roll() { owes_roll_.store(true); }
 
  private:
   StorageResult<void> sync_files(FlushExtent extent) REQUIRES(log_flusher);
+  StorageResult<void> roll_beside_appends() REQUIRES(log_swap);
 
   Log& log_;
   std::atomic<std::int64_t> unflushed_since_ms_{-1};
   std::atomic<bool> rolled_{false};  // since the last flush
+  std::atomic<bool> owes_roll_{false};
 };
 
 }  // namespace barnabas::storage

@@ -102,9 +102,13 @@ StorageResult<void> LogInventory::do_without() {
   return done ? StorageResult<void>() : log_.folder().sync_failure(done.error());
 }
 
-IoResult<void> LogInventory::begin() const {
+StorageResult<void> LogInventory::begin() const {
   const auto file = log_.files().open(join_path(log_.directory(), kInventoryName), OpenMode::kCreate);
-  return file ? IoResult<void>() : std::unexpected(file.error());
+  if (!file) return log_.folder().io_failure(file.error());
+  // A power loss must not leave a new log that seems to begin with its second segment. Nor may it
+  // lose the inventory: a recovery would then take a lost end of the first segment for a compaction's gap.
+  const auto done = log_.files().sync_directory(log_.directory());
+  return done ? StorageResult<void>() : log_.folder().sync_failure(done.error());
 }
 
 }  // namespace barnabas::storage

@@ -1,6 +1,7 @@
 // Keeps the file with a log's inventory up to date.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <optional>
@@ -28,9 +29,15 @@ class LogInventory {
   // Lists the synced records below `end`, but not the segments in `without`.
   StorageResult<void> write(std::int64_t end, std::span<const SegmentPtr> without, bool sync)
       REQUIRES(log_swap);
-  // Creates an empty file unless there is one. A log does this before its second segment: the file tells a
-  // recovery that no compaction has left a gap yet.
-  IoResult<void> begin() const;
+  // Creates an empty file unless there is one, and syncs the folder. A log does this before its second
+  // segment: the file tells a recovery that no compaction has left a gap yet.
+  StorageResult<void> begin() const;
+  // The checkpoints may have offsets up to this one that do not describe the records, as after a truncation.
+  void distrust_checkpoints_to(std::int64_t offset) {
+    distrusted_end_ = std::max(distrusted_end_.load(), offset);
+  }
+  // Whether a recovery could accept a gap before a segment with this base offset.
+  bool may_hide_gap_at(std::int64_t offset) const { return is_missing_ || offset <= distrusted_end_; }
   // The disk was too full for the file. Without it, a recovery takes any gap for a compaction's, so all
   // records must be synced before another segment follows them.
   bool is_missing() const { return is_missing_; }
@@ -64,6 +71,7 @@ class LogInventory {
   Offsets listed_ GUARDED_BY(log_swap);
   std::atomic<bool> has_news_{false};
   std::atomic<bool> is_missing_{false};
+  std::atomic<std::int64_t> distrusted_end_{-1};
 };
 
 }  // namespace barnabas::storage

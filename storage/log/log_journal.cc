@@ -21,7 +21,10 @@ StorageResult<void> LogJournal::replay(Journal& journal) {
   std::vector<records::BatchView> missing;
   const auto replayed =
       journal.replay(log_.partition(), [&](const JournalEntry& entry) -> StorageResult<void> {
-        if (!log_.topic_id().is_zero() && entry.topic_id != log_.topic_id()) return {};
+        // The crash may have come before the first sync of partition.metadata.
+        if (log_.topic_id().is_zero() && !entry.topic_id.is_zero())
+          if (auto done = log_.folder().set_topic_id(entry.topic_id); !done) return done;
+        if (entry.topic_id != log_.topic_id()) return {};
         if (entry.from > log_.log_end_offset()) {
           lost_until = entry.from;
           return {};
@@ -60,14 +63,27 @@ void LogJournal::use(Journal* journal, bool adds_entries) {
   adds_entries_ = adds_entries;
 }
 
+void LogJournal::use_from_start(Journal& journal) {
+  use(&journal, true);
+  journal.note_new_folder();
+  const MutexLock state(log_.locks().state());
+  period_.is_new = true;
+}
+
+void LogJournal::set_paused(bool is_paused) {
+  const MutexLock state(log_.locks().state());
+  is_paused_ = is_paused;
+}
+
 // A checkpoint of the journal that sees the entry also sees the new log end, because the caller has set that.
 void LogJournal::add(std::int64_t from, std::int64_t bytes, FunctionRef<void(Buffer&)> append_batches) {
   Period& now = period_;
   now.uncommitted_bytes += bytes;
-  const bool is_added = is_active() && !now.is_bulk && now.uncommitted_bytes <= kMaxJournaledBytes &&
-                        journal_->add({log_.partition().topic, log_.partition().partition,
-                                       log_.folder().topic_id_locked(), from},
-                                      append_batches);
+  const bool is_added =
+      is_active() && !is_paused_ && !now.is_bulk && now.uncommitted_bytes <= kMaxJournaledBytes &&
+      journal_->add(
+          {log_.partition().topic, log_.partition().partition, log_.folder().topic_id_locked(), from},
+          append_batches);
   (is_added ? now.added_end : now.omitted_end) = log_.log_end_offset();
 }
 
@@ -99,7 +115,9 @@ LogJournal::Commit LogJournal::begin_commit() {
   Period& now = period_;
   now.is_bulk = std::exchange(now.uncommitted_bytes, 0) > kMaxJournaledBytes;
   // The file of epochs needs space. If it waited, a full disk would prevent the checkpoint that frees some.
-  if (!is_active() || log_.recovery_point() < now.omitted_end || log_.leader_epochs().is_dirty()) return {};
+  // For a new log, the directory's reserve has that space.
+  const bool owes_epochs = log_.leader_epochs().is_dirty() && !now.is_new;
+  if (!is_active() || log_.recovery_point() < now.omitted_end || owes_epochs) return {};
   return {journal_, now.added_end, suspensions_};
 }
 

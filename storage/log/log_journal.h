@@ -23,6 +23,10 @@ class LogJournal {
   StorageResult<void> replay(Journal& journal);
   // `journal` is that of the log's directory, and outlives the log. Call this before the first append.
   void use(Journal* journal, bool adds_entries);
+  // The same for a log that was just created. The journal can restore all of it, so it needs no first sync.
+  void use_from_start(Journal& journal);
+  // The journal gets no entries while it is paused.
+  void set_paused(bool is_paused) EXCLUDES(log_state);
   // Makes everything appended so far durable, in the journal if possible.
   StorageResult<void> commit();
   // The same in two steps, between which the caller syncs the journal unless that is null.
@@ -40,7 +44,10 @@ class LogJournal {
   // Offers the journal an append that has moved the log end from `from` to where it is now.
   void add(std::int64_t from, std::int64_t bytes, FunctionRef<void(Buffer&)> append_batches)
       REQUIRES(log_state);
-  void note_log_synced() REQUIRES(log_state) { period_.has_synced = true; }
+  void note_log_synced() REQUIRES(log_state) {
+    period_.has_synced = true;
+    period_.is_new = false;
+  }
   // Call this after suspend(), when the log has moved to another directory.
   void switch_to(Journal* journal) REQUIRES(log_state) { journal_ = journal; }
   // Whether the journal may have records that the log has not synced.
@@ -56,16 +63,20 @@ class LogJournal {
   struct Period {
     // Before the log's first sync, a crash could leave other records than those that the entries continue.
     bool has_synced = false;
+    bool is_new = false;           // the log was created empty, and has not synced yet
     std::int64_t added_end = 0;    // of the last append that the journal has taken
     std::int64_t omitted_end = 0;  // of the last one that it lacks
     std::int64_t uncommitted_bytes = 0;
     bool is_bulk = false;  // the last commit had more than kMaxJournaledBytes
   };
-  bool is_active() const REQUIRES(log_state) { return adds_entries_ && period_.has_synced; }
+  bool is_active() const REQUIRES(log_state) {
+    return adds_entries_ && (period_.has_synced || period_.is_new);
+  }
 
   Log& log_;
   Journal* journal_ GUARDED_BY(log_state) = nullptr;
   bool adds_entries_ GUARDED_BY(log_state) = false;
+  bool is_paused_ GUARDED_BY(log_state) = false;
   std::uint64_t suspensions_ GUARDED_BY(log_state) = 0;
   Period period_ GUARDED_BY(log_state);
   std::atomic<std::int64_t> journaled_end_{0};

@@ -1,6 +1,7 @@
 // The arguments and results of the methods of Log.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -43,12 +44,28 @@ struct LogOpenOptions {
   std::int64_t cleaned_offset = 0;  // compaction has got this far
 };
 
+// Whether an append may sync, or wait for a thread that does. If not, the caller obeys flush.messages.
+enum class Waiting : std::uint8_t {
+  kAllowed,
+  kRefused,  // The append fails with kWouldWait, and its caller repeats it on another thread.
+  // For callers that cannot do that. A segment whose end needs a sync grows until the next flush_if_due().
+  // The append fails only if something else keeps the log busy, such as a repair.
+  kAvoided,
+};
+
+// How long an append waits for a mutex; nullopt: without a limit. Other appends hold one for microseconds.
+inline std::optional<std::chrono::milliseconds> lock_time_of(Waiting waiting) {
+  if (waiting == Waiting::kAllowed) return std::nullopt;
+  return std::chrono::milliseconds(waiting == Waiting::kRefused ? 2 : 100);
+}
+
 struct AppendOptions {
   AppendOrigin origin = AppendOrigin::kClient;
   std::int64_t log_append_time_ms = -1;         // >= 0: written to the batches (message.timestamp.type)
   std::optional<VerificationGuard> guard = {};  // if set: required to open a transaction (KIP-890)
   std::int16_t transaction_version = 0;         // of the coordinator that writes a marker
   bool flush = false;                           // fdatasync before the append returns (the metadata log)
+  Waiting waiting = Waiting::kAllowed;
 };
 
 struct AppendInfo {

@@ -18,13 +18,6 @@ bool is_removed(FileSystem& files, const Segment& segment) {
   return info ? info->size == 0 && had_records : info.error().is_not_found();
 }
 
-// Whether the file with the segment's name is missing or too short. It may be another one than the open file.
-bool lacks_appends(FileSystem& files, const Segment& segment) {
-  const std::int64_t bytes = segment.size();
-  const auto info = files.info(segment.path(".log"));
-  return info ? info->size < bytes : info.error().is_not_found();
-}
-
 Damage removal_of(const CleaningView& view, std::size_t index) {
   const std::int64_t base = view.segments[index]->base_offset();
   return {base, view.end_of(index), concat(offset_name(base), ".log is missing or empty")};
@@ -63,6 +56,12 @@ StorageResult<std::int64_t> close_removed_oldest(Log& log, const CleaningView& v
 }
 
 }  // namespace
+
+bool lacks_appends(FileSystem& files, const Segment& segment) {
+  const std::int64_t bytes = segment.size();
+  const auto info = files.info(segment.path(".log"));
+  return info ? info->size < bytes : info.error().is_not_found();
+}
 
 bool lacks_only_oldest(const Log& log) {
   if (!log.is_damaged()) return false;

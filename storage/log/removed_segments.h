@@ -8,6 +8,9 @@
 
 namespace barnabas::storage {
 
+// Whether the file with the segment's name is missing or too short. It may be another one than the open file.
+bool lacks_appends(FileSystem& files, const Segment& segment);
+
 // True if all that the log lacks are its oldest segments, and its topic deletes old records anyway. Such a
 // replica can go on copying from its leader.
 bool lacks_only_oldest(const Log& log);

@@ -599,6 +599,7 @@ StorageResult<void> LogLoader::settle_inventory() {
     log_.inventory().assume({inventory_->start, inventory_->end, inventory_->remote_start});
   else
     log_.inventory().assume({.start = log_.local_start_offset()});
+  log_.inventory().distrust_checkpoints_to(checkpointed_end_);
   const bool is_outdated = inventory_ && (recovered_ || inventory_->end > end_offset_);
   // Only with an inventory can the next recovery tell the gaps of this log from those of a crash.
   const bool accepts_gaps =

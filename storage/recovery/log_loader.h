@@ -1,6 +1,7 @@
 // Opens a log: reads its directory, repairs what a crash damaged, and builds the state in memory.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -68,6 +69,7 @@ class LogLoader {
   LogOpenOptions options_;  // corrected by the inventory
   const std::string directory_;
   FolderListing listing_{log_.folder()};
+  const std::int64_t checkpointed_end_ = std::max(options_.recovery_point, options_.cleaned_offset);
   std::int64_t end_offset_ = 0;
   std::optional<Inventory> inventory_;
   std::int64_t synced_ = INT64_MAX;  // records below it cannot have been lost in a crash

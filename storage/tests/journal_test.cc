@@ -32,6 +32,7 @@ struct JournaledDisk {
     settings.directories = directories;
     settings.recovery_threads_per_directory = 1;
     settings.uses_journal = uses_journal;
+    settings.reserve.bytes = reserve_bytes;
     logs = std::make_unique<LogManager>(files, clock, *random, settings);
     EXPECT_TRUE(logs->open_directories("cluster", 1));
     EXPECT_TRUE(logs->load(plan));
@@ -61,6 +62,7 @@ struct JournaledDisk {
   ManualClock clock;
   std::unique_ptr<Random> random;
   std::vector<std::string> directories{"/d1"};
+  std::int64_t reserve_bytes = 0;
   std::shared_ptr<LogConfig> config = std::make_shared<LogConfig>();
   std::unordered_map<TopicPartition, Uuid> assigned;
   LoadPlan plan;
@@ -81,6 +83,111 @@ TEST(Journal, OneSyncMakesManyPartitionsDurable) {
   disk.crash(CrashLoss::kAllUnsynced, /*uses_journal=*/false);
   for (std::int32_t i = 0; i < 20; ++i) EXPECT_EQ(disk.log(i)->log_end_offset(), 3) << i;
   EXPECT_TRUE(disk.journals().empty());
+}
+
+// With a reserve, new logs use the journal from their first append on.
+struct NewLogsDisk : JournaledDisk {
+  explicit NewLogsDisk(std::uint64_t seed = 1) : JournaledDisk(seed) {
+    reserve_bytes = 40 << 10;
+    files.set_folder(Folder::kLocal);
+    crash(CrashLoss::kNothing);
+  }
+  int count_syncs(FunctionRef<void()> work) {
+    int syncs = 0;
+    files.set_trace([&](const std::string& what) { syncs += what.starts_with("sync") ? 1 : 0; });
+    work();
+    files.set_trace({});
+    return syncs;
+  }
+  StorageResult<AppendInfo> append_with(Waiting waiting) {
+    const Buffer batch = make_batch({});
+    const records::BatchView view(batch);
+    return log(0)->append_as_leader({&view, 1}, 0, {.waiting = waiting});
+  }
+};
+
+TEST(Journal, NewLogsShareTheirFirstSyncs) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    NewLogsDisk disk(seed);
+    for (std::int32_t i = 0; i < 20; ++i) ASSERT_TRUE(append(*disk.log(i), make_batch({})));
+    EXPECT_LE(disk.count_syncs([&] {
+      for (std::int32_t i = 0; i < 20; ++i) ASSERT_TRUE(disk.log(i)->journal().commit());
+    }),
+              3);
+    if (seed % 4 == 0) disk.crash(CrashLoss::kNothing);  // the start deletes the journal
+    disk.crash(seed % 3 == 0 ? CrashLoss::kRandom : CrashLoss::kAllUnsynced);
+    for (std::int32_t i = 0; i < 20; ++i) {
+      const auto log = disk.logs->find({"t", i});
+      ASSERT_NE(log, nullptr) << seed;
+      EXPECT_EQ(log->log_end_offset(), 1) << seed;
+      EXPECT_EQ(log->topic_id(), Uuid::reserved(150)) << seed;
+      EXPECT_EQ(log->leader_epochs().latest(), 0) << seed;
+    }
+  }
+}
+
+TEST(Journal, ItRestoresTheLostFolderOfANewLogThatTheMetadataKnows) {
+  NewLogsDisk disk;
+  disk.plan.is_stray = [](const TopicPartition& name, const Uuid&) { return name.partition == 1; };
+  disk.commit(0, 2);
+  disk.commit(1, 2);
+  disk.logs.reset();
+  for (const auto* folder : {"/d1/t-0", "/d1/t-1"}) ASSERT_TRUE(remove_tree(disk.files, folder));
+  disk.start();
+  EXPECT_EQ(disk.log(0)->log_end_offset(), 2);
+  EXPECT_EQ(disk.logs->size(), 1U);
+  EXPECT_FALSE(
+      std::ranges::any_of(disk.files.paths(), [](const auto& path) { return path.contains("t-1"); }));
+}
+
+TEST(Journal, AnAppendThatMayNotWaitLeavesTheRollToItsCaller) {
+  NewLogsDisk disk;
+  disk.config->segment_bytes = std::ssize(make_batch({}));
+  disk.commit(0);
+  EXPECT_EQ(disk.count_syncs([&] {
+    EXPECT_EQ(disk.append_with(Waiting::kRefused).error().code, StorageErrorCode::kWouldWait);
+  }),
+            0);
+  EXPECT_EQ(disk.append_with(Waiting::kAllowed)->first_offset, 1);
+  EXPECT_EQ(disk.log(0)->segments().size(), 2U);
+}
+
+TEST(Journal, APostponedRollLosesNoCommit) {
+  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+    NewLogsDisk disk(seed);
+    disk.config->segment_bytes = 2 * std::ssize(make_batch({}));
+    std::int64_t committed = 0;
+    for (std::uint64_t step = 1; step <= 7 + seed % 9; ++step) {
+      disk.log(0);
+      EXPECT_EQ(disk.count_syncs([&] { ASSERT_TRUE(disk.append_with(Waiting::kAvoided)); }), 0);
+      if (step % 3 == 0) ASSERT_TRUE(disk.log(0)->flusher().flush_if_due());
+      if (disk.random->below(2) == 0) continue;
+      ASSERT_TRUE(disk.log(0)->journal().commit());
+      committed = disk.log(0)->log_end_offset();
+    }
+    EXPECT_GE(disk.log(0)->segments().size(), 3U);
+    disk.crash(CrashLoss::kRandom);
+    EXPECT_GE(disk.log(0)->log_end_offset(), committed) << seed;
+    EXPECT_EQ(std::ssize(all_offsets(*disk.log(0))), disk.log(0)->log_end_offset()) << seed;
+  }
+}
+
+TEST(Journal, ANewLogWaitsUntilTheCheckpointsHaveForgottenItsPredecessor) {
+  JournaledDisk disk;
+  disk.commit(1);
+  disk.commit(0, 3);
+  disk.log(0)->raise_high_watermark(3);
+  ASSERT_TRUE(disk.log(0)->delete_records_before(2));
+  disk.logs->checkpoint_recovery_points();
+  ASSERT_TRUE(disk.logs->remove({"t", 0}));
+  disk.files.fail_at(disk.files.operations() + 1, ENOSPC);
+  const auto refused = disk.logs->get_or_create({"t", 0}, Uuid::reserved(150), disk.config);
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, StorageErrorCode::kNoSpace);
+  disk.commit(0);
+  disk.crash();
+  EXPECT_EQ(disk.log(0)->log_start_offset(), 0);
+  EXPECT_EQ(disk.log(0)->log_end_offset(), 1);
 }
 
 TEST(Journal, ItIsGoneAfterACheckpointAndAfterACleanStop) {

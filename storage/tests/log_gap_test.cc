@@ -280,6 +280,36 @@ TEST_P(LogGaps, AnOldInventoryDoesNotCutACompactedLog) {
   EXPECT_EQ(all_offsets(*log), (Found{0, 2, 3, 4}));
 }
 
+TEST_P(LogGaps, ACleanerOffsetFromBeforeATruncationHidesNoHole) {
+  for (int round = 0; round < 100; ++round) {
+    harness.directory += "0";
+    log = harness.open().value();
+    copy({0, 1, 2, 3, 4, 5, 6, 7, 8});
+    ASSERT_TRUE(log->flusher().flush());
+    ASSERT_TRUE(log->truncate_to(1));
+    if (round % 2 == 0) crash(CrashLoss::kNothing, {.cleaned_offset = 8});
+    copy({1, 2, 3, 4, 5, 6});
+    crash(CrashLoss::kRandom, {.cleaned_offset = 8});
+    ASSERT_EQ(std::ssize(all_offsets(*log)), log->log_end_offset()) << round;
+  }
+}
+
+TEST_P(LogGaps, ARecoveryPointFromBeforeATruncationHidesNoHole) {
+  for (int round = 0; round < 100; ++round) {
+    harness.directory += "0";
+    log = harness.open().value();
+    copy({0, 1, 2, 3, 4, 5, 6, 7, 8});
+    ASSERT_TRUE(log->flusher().flush());
+    ASSERT_TRUE(log->truncate_to(1));
+    copy({1, 2, 3, 4, 5, 6});
+    files.put(inventory(), as_bytes("1 70 12"));  // torn
+    log.reset();
+    files.crash(CrashLoss::kRandom);
+    log = harness.open({.recovery_point = 8}).value();
+    ASSERT_TRUE(std::ranges::includes(all_offsets(*log), Found{0, 1, 2, 3})) << round;
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(Policies, LogGaps, ::testing::Bool(),
                          [](const auto& policy) { return policy.param ? "Compact" : "Delete"; });
 

@@ -28,27 +28,30 @@ struct ProduceRun {
   const ProduceSource from;
   ProduceAppender appender;
   ProducePlan plan;
+  Task then;  // handles the next requests of the connection; may be empty
 };
 
-// The producer gets its responses before the fetches are woken.
-void answer_produces(ProduceService& service, ProduceRun& run) {
-  for (ProduceAnswer& answer : run.plan.answers()) answer.send(service, run.from);
-  wake_fetches_after(run.plan.writes());
+// Appends and answers. Slow work moves to the pool, and the connection processes no further request before
+// its response. `thread`: see ProduceAppender::append.
+void continue_produces(ProduceService& service, std::unique_ptr<ProduceRun> run, const Work* thread) {
+  if (const Work* needed = run->appender.append(run->plan.writes(), thread)) {
+    // The records that are appended already need not wait.
+    wake_fetches_after(run->plan.writes());
+    return service.pool->run_blocking(*needed, [&service, run = std::move(run), needed]() mutable {
+      continue_produces(service, std::move(run), needed);
+    });
+  }
+  // The producer gets its responses before the fetches are woken.
+  for (ProduceAnswer& answer : run->plan.answers()) answer.send(service, run->from);
+  wake_fetches_after(run->plan.writes());
+  if (run->then) run->then();
 }
 
-// Plans, appends and answers. Slow work runs on the pool. If a later request of the connection has already
-// been taken from its queue (`taken_behind`), it runs on the calling thread instead, to keep the order of
-// responses.
 void run_produces(ProduceService& service, ProduceSource from, std::vector<ProduceCall>&& calls,
-                  const TransactionalWrites* transactional, bool taken_behind = false) {
+                  const TransactionalWrites* transactional, Task then = {}) {
   auto run = std::make_unique<ProduceRun>(service, std::move(from), std::move(calls), transactional);
-  const bool may_take_long = taken_behind || service.pool == nullptr;
-  if (run->appender.append(run->plan.writes(), may_take_long)) return answer_produces(service, *run);
-  // The connection processes no further request before this response.
-  service.pool->run_blocking(work::kComputing, [&service, run = std::move(run)] {
-    run->appender.append(run->plan.writes(), /*may_take_long=*/true);
-    answer_produces(service, *run);
-  });
+  run->then = std::move(then);
+  continue_produces(service, std::move(run), service.pool == nullptr ? &work::kComputing : nullptr);
 }
 
 // A produce request that waits for the transaction coordinator. Owned by the coordinator's callback.
@@ -92,25 +95,35 @@ void produce_in_transaction(ProduceService& service, ProduceSource from, Produce
       });
 }
 
+void produce_alone(ProduceService& service, ProduceSource from, ProduceCall&& call) {
+  if (has_transactional_batches(call.request))
+    return produce_in_transaction(service, std::move(from), std::move(call));
+  std::vector<ProduceCall> calls;
+  calls.push_back(std::move(call));
+  run_produces(service, std::move(from), std::move(calls), nullptr);
+}
+
 }  // namespace
 
 void handle_produce(const dispatch::RequestContext& context, ProduceService& service,
                     ProduceRequest&& request, dispatch::Reply<ProduceResponse> reply) {
-  const ProduceSource from{context.api_version, context.client, Access(context)};
+  ProduceSource from{context.api_version, context.client, Access(context)};
+  const std::int16_t acks = request.acks;
   std::optional<ProduceCall> call(ProduceCall{context.frame, std::move(request), std::move(reply)});
   std::vector<ProduceCall> together;
-  while (call && !has_transactional_batches(call->request)) {
-    if (!together.empty() && together.front().request.acks != call->request.acks) {
-      run_produces(service, from, std::move(together), nullptr, true);
-      together.clear();
-    }
+  // A transactional request waits for the coordinator, so no later request may be taken before it.
+  while (call && call->request.acks == acks && !has_transactional_batches(call->request)) {
     together.push_back(std::move(*call));
     call = together.size() < kMaxTogether ? dispatch::take_behind<ProduceRequest, ProduceResponse>(context)
                                           : std::nullopt;
   }
-  if (!together.empty()) run_produces(service, from, std::move(together), nullptr, call.has_value());
-  // A transactional request waits for the coordinator, so no later request may be taken before it.
-  if (call) produce_in_transaction(service, from, std::move(*call));
+  if (together.empty()) return produce_alone(service, std::move(from), std::move(*call));
+  Task then;
+  if (call)
+    then = [&service, from, last = std::move(*call)]() mutable {
+      produce_alone(service, std::move(from), std::move(last));
+    };
+  run_produces(service, std::move(from), std::move(together), nullptr, std::move(then));
 }
 
 }  // namespace barnabas::broker

@@ -55,10 +55,18 @@ class GroupCommitted : public ::testing::Test {
   }
   Partition& partition(std::int32_t index) { return **partitions.find("orders", index); }
 
+  void set_log_config(const storage::LogConfig& config) {
+    rules.log = std::make_shared<storage::LogConfig>(config);
+    partitions.refresh_rules("orders");
+  }
+
+  TopicRules rules;
   testing::PartitionWorld world;
-  PartitionManager partitions{testing::kBrokerId, *world.logs,
-                              [](const std::string&) { return std::make_shared<const TopicRules>(); },
-                              &world.scheduler};
+  PartitionManager partitions{
+      testing::kBrokerId,
+      *world.logs,
+      [this](const std::string&) { return std::make_shared<const TopicRules>(rules); },
+      {&world.scheduler, true}};
   NoTraffic traffic;
   testing::ScriptedGate gate;
   TransactionVerifier verifier{gate, world.clock, world.scheduler, {.enabled = [] { return true; }}};
@@ -93,6 +101,35 @@ TEST_F(GroupCommitted, SyncMakesRecordsVisibleAndWakesFetches) {
   const auto response = dispatch::testing::Caller::decode<FetchResponse>(*fetch, 12);
   EXPECT_EQ(response.responses.at(0).partitions.at(0).high_watermark, 1);
   EXPECT_TRUE(response.responses[0].partitions[0].records);
+}
+
+TEST_F(GroupCommitted, AnAppendThatRollsMovesToThePool) {
+  produce_service.pool = &world.scheduler;
+  set_log_config({.segment_bytes = std::ssize(testing::batch_of({"value"}))});
+  produce(1, {0});
+  const auto rolling = produce(1, {1, 0});
+  EXPECT_EQ(partition(1).log().log_end_offset(), 1);
+  EXPECT_EQ(partition(0).log().log_end_offset(), 1);
+  world.scheduler.run_pending();
+  const auto response = dispatch::testing::Caller::decode<ProduceResponse>(*rolling, 12);
+  EXPECT_EQ(response.responses.at(0).partition_responses.at(1).base_offset, 1);
+  EXPECT_EQ(partition(0).log().segments().size(), 2U);
+  EXPECT_EQ(partition(1).log().log_end_offset(), 1);
+}
+
+TEST_F(GroupCommitted, FlushMessagesDelaysOnlyTheAppendThatReachesIt) {
+  rules.log = std::make_shared<storage::LogConfig>(storage::LogConfig{.flush_messages = 2});
+  Partition unsynced({"orders", 0}, {}, testing::kBrokerId, world.logs->find({"orders", 0}),
+                     std::make_shared<const TopicRules>(rules), {&world.scheduler});
+  unsynced.apply(*world.image()->topic("orders")->partition(0));
+  for (int i = 0; i < 2; ++i)
+    ASSERT_TRUE(unsynced.append(testing::batch_of({"value"}),
+                                {.now_ms = world.clock.wall_ms(), .waiting = storage::Waiting::kRefused}));
+  EXPECT_TRUE(unsynced.is_committed(1));
+  EXPECT_FALSE(unsynced.is_durable(2) || unsynced.is_committed(2));
+  world.scheduler.run_pending();
+  EXPECT_TRUE(unsynced.is_committed(2));
+  EXPECT_EQ(unsynced.log().recovery_point(), 2);
 }
 
 TEST_F(GroupCommitted, AcksZeroDoesNotWaitForItsSync) {

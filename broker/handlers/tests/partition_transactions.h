@@ -88,7 +88,7 @@ class Transactions : public ::testing::Test {
   void connect() {
     produce_service_.emplace(ProduceService{*world.partitions, world.clock, traffic_, verifier});
     fetch_service_.emplace(FetchService{*world.partitions, sessions_, world.scheduler, traffic_});
-    markers_.emplace(*world.partitions, world.clock,
+    markers_.emplace(*world.partitions, world.clock, world.scheduler,
                      [this](std::int32_t partition, const transactions::Marker&, auto ended) {
                        ended_groups.push_back(partition);
                        ended(ErrorCode::kNone);

@@ -44,7 +44,7 @@ class TransactionApis : public ::testing::Test {
     groups = std::make_unique<groups::GroupCoordinator>(settings, world.clock, *world.random, world.scheduler,
                                                         groups_log_);
     markers_ = std::make_unique<MarkerWriter>(
-        *world.partitions, world.clock,
+        *world.partitions, world.clock, world.scheduler,
         [](std::int32_t, const transactions::Marker&, auto ended) { ended(ErrorCode::kNone); });
     transactions = std::make_unique<transactions::TransactionCoordinator>(
         transactions::TransactionSettings{.topic_partitions = kPartitions},

@@ -59,7 +59,7 @@ class TxnOffsetCommit : public ::testing::Test {
       groups->on_leader(i, (*world.partitions->find(kGroupMetadataTopic, i))->leader_epoch());
     world.scheduler.run_pending();
     markers = std::make_unique<MarkerWriter>(
-        *world.partitions, world.clock,
+        *world.partitions, world.clock, world.scheduler,
         [this](std::int32_t partition, const transactions::Marker& marker, auto ended) {
           groups->end_transaction(partition, marker, std::move(ended));
         });

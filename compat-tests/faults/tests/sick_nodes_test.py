@@ -68,6 +68,20 @@ def test_others_lead_for_a_node_whose_syncs_hang(ward, role):
     cluster.wait_whole()
 
 
+@pytest.mark.quick
+@pytest.mark.parametrize("settings", [{"barnabas.flush": "group"}, {}, {"log.flush.interval.messages": 1}],
+                         ids=str)
+def test_a_roll_that_waits_for_a_sync_holds_up_no_other_client(ward, settings):
+    cluster = ward({**settings, "log.roll.ms": 1, "num.network.threads": 1})
+    for node in cluster.nodes:
+        (node.folder / "hung_syncs").touch()
+    assert not any(writes(cluster, cluster[1], partition) for partition in (0, 0, 1))
+    for node in cluster.nodes:
+        assert calls.ask(node.address, "ApiVersions", {}, 0, 2)["ErrorCode"] == 0
+        (node.folder / "hung_syncs").unlink()
+    eventually("all partitions take records", lambda: all_write(cluster, cluster[1]), 30)
+
+
 @pytest.mark.parametrize("role", ["voter", "active"])
 def test_no_client_waits_for_a_slow_disk(ward, role):
     cluster = ward()

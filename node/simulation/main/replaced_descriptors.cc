@@ -10,6 +10,7 @@
 #include "common/assert.h"
 #include "node/simulation/main/replaced.h"
 #include "node/simulation/system/sockets.h"
+#include "node/simulation/system/stalls.h"
 
 namespace barnabas::node::simulation {
 namespace {
@@ -96,6 +97,7 @@ REPLACE(int, epoll_ctl, int poller, int operation, int number, epoll_event* even
   return 0;
 }
 REPLACE(int, epoll_wait, int poller, epoll_event* events, int most, int ms) {
+  note_serving_sockets();
   return find<Poller>(poller).collect({events, static_cast<std::size_t>(most)}, deadline_after(ms));
 }
 REPLACE(int, poll, pollfd* wanted, nfds_t count, int ms) {

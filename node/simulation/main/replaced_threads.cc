@@ -6,11 +6,13 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstddef>
 #include <span>
 
 #include "common/assert.h"
 #include "node/simulation/main/replaced.h"
 #include "node/simulation/system/scheduler.h"
+#include "node/simulation/system/stalls.h"
 
 extern "C" char etext;  // the end of the program's code, which lies below the shared libraries
 
@@ -20,15 +22,18 @@ namespace {
 // Lies in the zeroed memory of a mutex or of a lock for readers and writers.
 struct LockState {
   int writer;  // a thread's number
+  int holder;  // the writer, or the last reader while it reads
   int holds;
   bool has_waiters;
 };
+static_assert(sizeof(LockState) <= offsetof(pthread_mutex_t, __data.__kind));
 
 bool try_acquire(LockState& lock, bool is_shared, bool is_recursive) {
   const int self = Scheduler::instance() != nullptr ? scheduler().thread_number() : 1;
   if (lock.holds > 0 && !(is_shared && lock.writer == 0) && !(is_recursive && lock.writer == self))
     return false;
   lock.writer = is_shared ? 0 : self;
+  lock.holder = self;
   ++lock.holds;
   return true;
 }
@@ -45,12 +50,29 @@ int acquire(LockState& lock, bool is_shared, bool is_recursive = false) {
     const bool waits_for_its_own_lock = lock.writer == scheduler().thread_number();
     ASSERT(!waits_for_its_own_lock);
     lock.has_waiters = true;
+    note_awaited_lock(&lock.holder);
     scheduler().wait(&lock);
+    note_awaited_lock(nullptr);
+  }
+  return 0;
+}
+
+// What the clock showed at the start of the round.
+Time origin_of(clockid_t clock) {
+  const bool is_of_day = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
+  return is_of_day ? scheduler().time_of_day() - scheduler().now() : kUptime;
+}
+
+int acquire_until(LockState& lock, bool is_shared, const timespec& end) {
+  while (!try_acquire(lock, is_shared, false)) {
+    lock.has_waiters = true;
+    if (!scheduler().wait(&lock, time_of(end) - origin_of(CLOCK_REALTIME))) return ETIMEDOUT;
   }
   return 0;
 }
 
 void unlock(LockState& lock) {
+  if (Scheduler::instance() != nullptr && lock.holder == scheduler().thread_number()) lock.holder = 0;
   if (--lock.holds > 0) return;
   lock.writer = 0;
   if (std::exchange(lock.has_waiters, false)) scheduler().wake(&lock);
@@ -75,12 +97,6 @@ int await_condition(const void* condition, void* mutex, Time deadline) {
 int notify(const void* condition, int most) {
   if (Scheduler::instance() != nullptr) scheduler().wake(condition, most);
   return 0;
-}
-
-// What the clock showed at the start of the round.
-Time origin_of(clockid_t clock) {
-  const bool is_of_day = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
-  return is_of_day ? scheduler().time_of_day() - scheduler().now() : kUptime;
 }
 
 }  // namespace
@@ -112,7 +128,18 @@ REPLACE(int, pthread_mutex_lock, pthread_mutex_t* mutex) {
   return acquire(state_of(mutex), false, is_recursive(mutex));
 }
 REPLACE(int, pthread_mutex_trylock, pthread_mutex_t* mutex) {
+  maybe_interrupt_caller();
   return try_acquire(state_of(mutex), false, is_recursive(mutex)) ? 0 : EBUSY;
+}
+REPLACE(int, pthread_mutex_timedlock, void* mutex, const timespec* end) {
+  return acquire_until(state_of(mutex), false, *end);
+}
+REPLACE(int, pthread_rwlock_tryrdlock, void* lock) {
+  maybe_interrupt_caller();
+  return try_acquire(state_of(lock), true, false) ? 0 : EBUSY;
+}
+REPLACE(int, pthread_rwlock_timedrdlock, void* lock, const timespec* end) {
+  return acquire_until(state_of(lock), true, *end);
 }
 REPLACE(int, pthread_mutex_unlock, void* mutex) {
   unlock(state_of(mutex));

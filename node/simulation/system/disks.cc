@@ -4,6 +4,7 @@
 
 #include "common/assert.h"
 #include "node/simulation/report.h"
+#include "node/simulation/system/stalls.h"
 #include "storage/files/cached_reads.h"
 
 namespace barnabas::node::simulation {
@@ -15,7 +16,7 @@ enum class Access : std::uint8_t { kRead, kChange, kSync };
 
 // A sync takes effect in the middle of its time, so it misses some of the writes that run beside it.
 template <class Operation>
-auto access_disk(Disk& disk, Access access, Operation operation) -> decltype(operation()) {
+auto use_disk(Disk& disk, Access access, Operation operation) -> decltype(operation()) {
   Scheduler& turns = scheduler();
   if (access != Access::kRead && disk.changes_until_freeze > 0 && --disk.changes_until_freeze == 0) {
     turns.process().state = Process::State::kFrozen;
@@ -32,6 +33,14 @@ auto access_disk(Disk& disk, Access access, Operation operation) -> decltype(ope
     return std::unexpected(storage::IoError{disk.error, "using " + disk.path});
   auto result = operation();
   if (access == Access::kSync) turns.sleep(turns.dice().up_to(disk.sync_time / 2));
+  return result;
+}
+
+template <class Operation>
+auto access_disk(Disk& disk, Access access, Operation operation) {
+  if (access == Access::kSync) note_syncing(true);
+  auto result = use_disk(disk, access, operation);
+  if (access == Access::kSync) note_syncing(false);
   return result;
 }
 
