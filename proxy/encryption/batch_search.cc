@@ -25,8 +25,10 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
   BatchSearch(client::Sender& sender, SoughtBatch batch, std::function<void(SearchOutcome)> done)
       : sender_(sender), batch_(std::move(batch)), done_(std::move(done)) {}
 
-  void begin(std::optional<std::int64_t> known_offset) {
+  void begin(std::optional<std::int64_t> known_offset, std::int32_t leader) {
     known_offset_ = known_offset;
+    if (known_offset && *known_offset < 0) return fail(false);  // another proxy has split it again
+    if (leader >= 0) return ask_leader(leader);
     protocol::MetadataRequest request;
     request.allow_auto_topic_creation = false;
     request.topics->emplace_back().name = batch_.topic;
@@ -81,9 +83,14 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
     const auto* known = checked(&response.topics);
     if (known == nullptr) return;
     for (const auto& partition : known->partitions)
-      if (partition.partition_index == batch_.partition)
-        target_ = {client::Target::Kind::kNode, partition.leader_id};
-    if (target_.node < 0) return fail(true);
+      if (partition.partition_index == batch_.partition) return ask_leader(partition.leader_id);
+    fail(true);
+  }
+
+  void ask_leader(std::int32_t leader) {
+    if (leader < 0) return fail(true);
+    target_ = {client::Target::Kind::kNode, leader};
+    if (known_offset_ && !batch_.is_of_transaction) return read_known();
     protocol::DescribeProducersRequest request;
     request.topics.emplace_back().name = batch_.topic;
     request.topics[0].partition_indexes = {batch_.partition};
@@ -101,9 +108,13 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
     if (writer == partition->active_producers.end()) return known_offset_ ? fail_as_other() : finish();
     if (batch_.is_of_transaction) transaction_start_ = writer->current_txn_start_offset;
     if (transaction_start_ < 0) return fail_as_other();
-    if (!known_offset_) return ask_offset(-2, &BatchSearch::take_start);
+    known_offset_ ? read_known() : ask_offset(-2, &BatchSearch::take_start);
+  }
+
+  void read_known() {
+    if (*known_offset_ < transaction_start_) return fail_as_other();
     log_start_ = from_ = next_ = *known_offset_;
-    until_ = next_ + 1;
+    until_ = next_ + batch_.count;
     read_on();
   }
 
@@ -171,6 +182,7 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
 
   void finish() {
     FoundPieces found;
+    found.leader = target_.node;
     for (auto& [first, bytes] : pieces_) {
       if (first != found.records.count) continue;
       const records::BatchView piece(bytes);
@@ -198,12 +210,12 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
 }  // namespace
 
 void search_batch(client::Sender& sender, SoughtBatch batch, std::function<void(SearchOutcome)> done) {
-  std::make_shared<BatchSearch>(sender, std::move(batch), std::move(done))->begin(std::nullopt);
+  std::make_shared<BatchSearch>(sender, std::move(batch), std::move(done))->begin(std::nullopt, -1);
 }
 
-void read_batch(client::Sender& sender, SoughtBatch batch, std::int64_t offset,
+void read_batch(client::Sender& sender, SoughtBatch batch, std::int64_t offset, std::int32_t leader,
                 std::function<void(SearchOutcome)> done) {
-  std::make_shared<BatchSearch>(sender, std::move(batch), std::move(done))->begin(offset);
+  std::make_shared<BatchSearch>(sender, std::move(batch), std::move(done))->begin(offset, leader);
 }
 
 }  // namespace barnabas::proxy

@@ -52,14 +52,15 @@ enum class SearchFailure : std::uint8_t {
 
 struct FoundPieces {
   StoredRecords records;
+  std::int32_t leader = -1;
   std::vector<Buffer> batches;  // as in the log, in the order of their sequences
 };
 using SearchOutcome = Result<FoundPieces, SearchFailure>;
 
 // Counts only replicated records. Calls `done` once, on the sender's thread.
 void search_batch(client::Sender& sender, SoughtBatch batch, std::function<void(SearchOutcome)> done);
-// The same for a batch that the broker has acknowledged with this offset.
-void read_batch(client::Sender& sender, SoughtBatch batch, std::int64_t offset,
+// The same for a batch that the broker has acknowledged with this offset. `leader` is -1 if it is unknown.
+void read_batch(client::Sender& sender, SoughtBatch batch, std::int64_t offset, std::int32_t leader,
                 std::function<void(SearchOutcome)> done);
 
 }  // namespace barnabas::proxy

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/clock.h"
 #include "common/logging.h"
 #include "common/once_a_second.h"
-#include "proxy/encryption/log_ends.h"
 #include "proxy/encryption/size_limits.h"
 
 namespace barnabas::proxy {
@@ -52,6 +52,7 @@ EncryptedWrite* EncryptedWrite::of(FilterContext* context) {
 void EncryptedWrite::begin(Message& request) {
   constexpr std::int16_t kFirstWithIds = 13;
   version_ = request.version;
+  sent_ms_ = SystemClock().monotonic_ms();
   awaits_replicas_ = request["acks"].number() < 0;
   visit_names(request, [&](const Name& name) {
     if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
@@ -74,6 +75,7 @@ void EncryptedWrite::begin(Message& request) {
       batch.splitting = plan.splitting;
       if (plan.splitting == Splitting::kChecked) batch.whole = batch.piece = *payload;
       batch.has_limit = plan.limit.has_value();
+      batch.has_create_time = plan.has_create_time;
       batch.sent = whole.count();
       if (!plan.is_cut) return;
       held_bytes_ += payload->size() + batch.plain.size();
@@ -123,65 +125,86 @@ std::vector<EncryptedWrite::Answer*> EncryptedWrite::answers_in(protocol::Produc
   return answers;
 }
 
-// A broker gives the time of a duplicate even if the topic has no LogAppendTime.
-bool EncryptedWrite::may_be_duplicate(Batch& batch, const Answer& answer) const {
-  if (batch.splitting != Splitting::kChecked || batch.is_appended) return false;
-  const bool is_stamped = answer.log_append_time_ms >= 0;
-  const bool continues = client_.lasting_notes->get<LogEnds>().take(batch.sent_records(), is_stamped);
-  batch.is_appended = answer.error_code == 0 && (continues || (batch.is_whole && !is_stamped));
-  return answer.error_code == 0 && !*batch.is_appended;
+// A broker gives the time of a duplicate even if the topic has no LogAppendTime, unless its records have
+// none.
+bool EncryptedWrite::may_be_duplicate(const Batch& batch, const Answer& answer) const {
+  if (batch.splitting != Splitting::kChecked || answer.error_code != 0) return false;
+  if (signs().has_left_pieces(batch.sought)) return true;
+  if (answer.log_append_time_ms >= 0)
+    return batch.has_create_time || signs().seems_old(answer.log_append_time_ms, sent_ms_);
+  return !batch.is_whole && records::BatchView(batch.piece.contiguous()).max_timestamp() < 0;
 }
 
 bool EncryptedWrite::searches(const std::vector<Answer*>& answers, const Resume& resume) {
-  bool has_begun = false;
+  // The first check finds the leader and the lag of its clock, which may spare the others.
+  constexpr int kChecksAtOnce = 64;
+  int checks_left = leader_ < 0 ? 1 : kChecksAtOnce;
+  std::optional<SearchFailure> outage;
   for (std::size_t index = 0; index < batches_.size(); ++index) {
+    const Batch& batch = batches_[index];
+    if (batch.sent == 0 || !batch.found) continue;
+    if (!*batch.found && may_pass(batch.found->error())) outage = batch.found->error();
+    if (const std::int64_t time_ms = answers[index]->log_append_time_ms; batch.is_appended && time_ms >= 0)
+      signs().note_append(time_ms, sent_ms_);
+  }
+  bool has_begun = false;
+  for (std::size_t index = 0; index < batches_.size() && checks_left > 0; ++index) {
     Batch& batch = batches_[index];
     if (batch.sent == 0 || !batch.may_split() || batch.found || own_client_ == nullptr) continue;
-    Answer& answer = *answers[index];
-    if (may_be_duplicate(batch, answer)) {
-      has_begun = true;
-      search(batch, answer.base_offset, resume);
-    } else if (answer.error_code == protocol::wire(ErrorCode::kOutOfOrderSequenceNumber)) {
-      search(batch, std::nullopt, resume);
-      return true;  // one at a time, because it may read much of the log
+    const Answer& answer = *answers[index];
+    const bool is_unordered = answer.error_code == protocol::wire(ErrorCode::kOutOfOrderSequenceNumber);
+    if (!is_unordered && !may_be_duplicate(batch, answer)) continue;
+    if (outage) {
+      batch.found = unexpected(*outage);
+      continue;
     }
+    has_begun = true;
+    search(batch, is_unordered ? std::nullopt : std::optional(answer.base_offset), resume);
+    checks_left = is_unordered ? 0 : checks_left - 1;  // a search may read much of the log
   }
   return has_begun;
 }
 
 void EncryptedWrite::search(Batch& batch, std::optional<std::int64_t> offset, const Resume& resume) {
   ++searches_;
-  const auto end = [self = shared_from_this(), &batch, resume](Found found) {
+  const auto end = [self = shared_from_this(), &batch, offset, resume](Found found) {
+    // If its checks cannot succeed, a topic with LogAppendTime must not need one for each batch.
+    batch.is_appended |=
+        offset && !found && found.error() == SearchFailure::kLasting && !batch.has_create_time;
     batch.found = found;
     if (--self->searches_ == 0) resume();
   };
-  const auto done = [this, &batch, end, sent = offset ? batch.piece : batch.whole](SearchOutcome found) {
+  const auto done = [this, &batch, end, offset,
+                     sent = offset ? batch.piece : batch.whole](SearchOutcome found) {
     if (!found) return end(unexpected(found.error()));
+    if (offset) leader_ = found->leader;
     if (batch.splitting != Splitting::kChecked || found->batches.empty()) return end(found->records);
     check_->compare(sent, std::move(found->batches), [&batch, end, records = found->records](Likeness is) {
       if (is == Likeness::kUnknown) return end(unexpected(SearchFailure::kTemporary));
+      if (is == Likeness::kUnreadable) return end(unexpected(SearchFailure::kLasting));
       if (is == Likeness::kOther) return end(unexpected(SearchFailure::kOtherRecords));
       batch.is_appended = is == Likeness::kSameWrite;
       end(records);
     });
   };
   if (offset)
-    read_batch(*own_client_, batch.sent_records(), *offset, done);
+    read_batch(*own_client_, batch.sent_records(), *offset, leader_, done);
   else
     search_batch(*own_client_, batch.sought, done);
 }
 
+// If the log cannot be read, an acknowledgement counts unless the connection has seen pieces stay behind.
 bool EncryptedWrite::passes_check(Batch& batch, Answer& answer) const {
-  const bool is_appended = std::exchange(batch.is_appended, std::nullopt).value_or(false);
-  if ((batch.found && !*batch.found && !may_pass(batch.found->error())) ||
+  batch.is_appended = false;
+  const bool has_failed = batch.found && !*batch.found;
+  if (has_failed && may_pass(batch.found->error())) return true;
+  const bool is_doubtful = answer.error_code != 0 || signs().has_left_pieces(batch.sought);
+  if ((has_failed && (is_doubtful || batch.found->error() == SearchFailure::kOtherRecords)) ||
       failed_batches().demands_abort(batch.sought)) {
     demand_new_epoch(batch.sought, answer);
     return false;
   }
-  if (answer.error_code != 0) return true;
-  if (is_appended)
-    client_.lasting_notes->get<LogEnds>().note_append(batch.sent_records(), answer.log_append_time_ms >= 0);
-  if (batch.found && *batch.found) batch.found.reset();
+  if (answer.error_code == 0) batch.found.reset();
   return true;
 }
 
@@ -239,6 +262,8 @@ bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
 }
 
 void EncryptedWrite::note_end(const Batch& batch, const Answer& answer) const {
+  if (batch.splitting == Splitting::kChecked && (answer.error_code == 0 || batch.stored.count > 0))
+    signs().set_left_pieces(batch.sought, answer.error_code != 0);
   if (batch.is_whole || batch.sought.producer >= 0 || answer.error_code == 0) return;
   const ErrorCode code = protocol::error_from_wire(answer.error_code);
   // A retry may skip only pieces that outlast their leader, in a topic that still exists.
@@ -325,6 +350,7 @@ Result<EncryptedWrite::Step, std::string> EncryptedWrite::take_response(ByteView
     partition.records = next_piece(batch);
   }
   if (last == nullptr) return conclude();
+  sent_ms_ = SystemClock().monotonic_ms();
   auto encoded = encode_frame(request_.header, next, version_);
   if (!encoded) return unexpected(std::move(encoded.error()));
   return Step{Step::Kind::kSends, std::move(*encoded)};

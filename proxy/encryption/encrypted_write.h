@@ -12,6 +12,7 @@
 #include "protocol/messages/produce_response.h"
 #include "proxy/encryption/batch_cutter.h"
 #include "proxy/encryption/batch_search.h"
+#include "proxy/encryption/duplicate_signs.h"
 #include "proxy/encryption/failed_batches.h"
 #include "proxy/encryption/retry_check.h"
 #include "proxy/encryption/stored_pieces.h"
@@ -37,6 +38,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
     Buffer plain = {};  // the batch as the client has sent it, if it is cut
     Splitting splitting = Splitting::kFree;
     bool is_of_transaction = false;  // as in SoughtBatch
+    bool has_create_time = false;    // false if that is unknown
   };
   struct Step {
     enum class Kind : std::uint8_t {
@@ -77,7 +79,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
     Uuid topic_id;  // zero if the request has names
     Buffer plain;
     Payload whole, piece;  // encrypted, if it is checked; `piece` is that of the current request
-    bool has_limit = false;
+    bool has_limit = false, has_create_time = false;
     Splitting splitting = Splitting::kFree;
     std::unique_ptr<BatchCutter> cutter;  // null: it stays whole
     bool is_whole = true;                 // in the current request
@@ -85,7 +87,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
     StoredRecords stored;
     // Another thread sets these while searches_ counts the batch.
     std::optional<Found> found;
-    std::optional<bool> is_appended;  // whether the acknowledged piece is certainly no duplicate
+    bool is_appended = false;  // the check has found no duplicate
 
     bool may_split() const { return splitting == Splitting::kFree || splitting == Splitting::kChecked; }
     SoughtBatch sent_records() const;
@@ -96,7 +98,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   std::vector<Answer*> answers_in(protocol::ProduceResponse& response) const;
   // Begins the searches that the answers call for, and returns whether there are any.
   bool searches(const std::vector<Answer*>& answers, const Resume& resume);
-  bool may_be_duplicate(Batch& batch, const Answer& answer) const;
+  bool may_be_duplicate(const Batch& batch, const Answer& answer) const;
   // Reads the acknowledged piece at `offset`, or else looks for the whole batch.
   void search(Batch& batch, std::optional<std::int64_t> offset, const Resume& resume);
   // Returns whether another piece follows. Otherwise `answer` becomes that for the whole batch.
@@ -107,6 +109,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   void demand_new_epoch(const SoughtBatch& batch, Answer& answer) const;
   std::int64_t unknown_offset() const;
   FailedBatches& failed_batches() const { return client_.lasting_notes->get<FailedBatches>(); }
+  DuplicateSigns& signs() const { return client_.lasting_notes->get<DuplicateSigns>(); }
   Result<Step, std::string> conclude();
 
   client::Sender* const own_client_;
@@ -118,7 +121,9 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   std::int16_t version_ = 0;
   std::size_t held_bytes_ = 0;
   bool is_silent_ = false, awaits_replicas_ = false, is_changed_ = false;
+  std::int64_t sent_ms_ = 0;  // of the current request
   std::atomic<int> searches_ = 0;
+  std::atomic<std::int32_t> leader_ = -1;  // of the acknowledged partitions, once a check has found it
   Framed<protocol::RequestHeader, protocol::ProduceRequest> request_;  // without topics
   std::optional<Framed<protocol::ResponseHeader, protocol::ProduceResponse>> merged_;
 };

@@ -18,7 +18,8 @@ enum class Likeness : std::uint8_t {
   kSameWrite,    // the log has this very ciphertext, so the broker has appended it
   kSameRecords,  // an earlier attempt has stored them
   kOther,
-  kUnknown  // a key is not available at the moment
+  kUnknown,    // a key is not available at the moment
+  kUnreadable  // the stored records are gone, or have a key that this proxy lacks
 };
 
 // Any thread. Its comparisons keep it alive.

@@ -30,7 +30,14 @@ struct SizeLimits::Lookup {
 std::optional<bool> SizeLimits::allows_checks(const std::string& topic) const {
   const MutexLock lock(mutex_);
   const auto found = limits_.find(topic);
-  return found == limits_.end() ? std::nullopt : found->second.shows_producers;
+  if (found != limits_.end() && found->second.shows_producers) return found->second.shows_producers;
+  return is_refused_ ? std::optional(false) : std::nullopt;
+}
+
+bool SizeLimits::has_create_time(const std::string& topic) const {
+  const MutexLock lock(mutex_);
+  const auto found = limits_.find(topic);
+  return found != limits_.end() && found->second.has_create_time;
 }
 
 std::optional<std::size_t> SizeLimits::of(const std::string& topic) const {
@@ -69,7 +76,7 @@ bool SizeLimits::find(client::Sender& sender, const std::map<std::string, std::s
     auto& resource = request.resources.emplace_back();
     resource.resource_type = kTopicResource;
     resource.resource_name = topic;
-    *resource.configuration_keys = {"max.message.bytes"};
+    *resource.configuration_keys = {"max.message.bytes", "message.timestamp.type"};
   }
   if (request.resources.empty()) return false;
   const auto lookup = std::make_shared<Lookup>();
@@ -104,11 +111,12 @@ void SizeLimits::take(const Lookup& lookup) {
   constexpr std::size_t kMaxTopics = 100'000;
   const MutexLock lock(mutex_);
   has_answered_ = lookup.configs.has_value() || has_answered_.value_or(false);
+  is_refused_ = !lookup.producers && !lookup.producers.error().may_pass();
   if (limits_.size() > kMaxTopics) limits_.clear();
   for (const std::string& topic : lookup.topics) {
     Limit& limit = limits_[topic];
     limit.asked_ms = limit.answered_ms = lookup.asked_ms;
-    if (!lookup.producers && !lookup.producers.error().may_pass()) limit.shows_producers = false;
+    if (is_refused_) limit.shows_producers = false;
   }
   if (lookup.producers)
     for (const auto& topic : lookup.producers->topics)
@@ -120,9 +128,12 @@ void SizeLimits::take(const Lookup& lookup) {
   for (const auto& topic : lookup.configs->results) {
     if (topic.error_code == protocol::wire(protocol::ErrorCode::kUnknownTopicOrPartition))
       limits_.erase(topic.resource_name);
-    for (const auto& config : topic.configs)
+    for (const auto& config : topic.configs) {
+      if (config.name == "message.timestamp.type")
+        limits_[topic.resource_name].has_create_time = config.value == "CreateTime";
       if (config.name == "max.message.bytes" && config.value)
         limits_[topic.resource_name].bytes = std::strtoull(config.value->c_str(), nullptr, 10);
+    }
   }
 }
 

@@ -28,6 +28,7 @@ class SizeLimits : public std::enable_shared_from_this<SizeLimits> {
   // Whether the proxy can tell the pieces of a failed batch from a retry. That needs DescribeProducers and
   // the right to read. Nullopt if the upstream has neither answered nor refused.
   std::optional<bool> allows_checks(const std::string& topic) const;
+  bool has_create_time(const std::string& topic) const;  // false if that is unknown
   // Renews the limits that are old. `batches` has the size of the largest batch for each topic. Returns as
   // Filter::waits() does; a topic in steady use never waits.
   bool find(client::Sender& sender, const std::map<std::string, std::size_t>& batches, FilterContext& context,
@@ -37,7 +38,7 @@ class SizeLimits : public std::enable_shared_from_this<SizeLimits> {
   struct Limit {
     std::optional<std::size_t> bytes;
     std::int64_t asked_ms = 0, answered_ms = 0;
-    bool has_warned = false;
+    bool has_warned = false, has_create_time = false;
     std::optional<bool> shows_producers;
   };
   struct Lookup;
@@ -49,6 +50,7 @@ class SizeLimits : public std::enable_shared_from_this<SizeLimits> {
   std::map<std::string, Limit> limits_ GUARDED_BY(mutex_);
   // False while all lookups have failed, as when the proxy has no login of its own.
   std::optional<bool> has_answered_ GUARDED_BY(mutex_);
+  bool is_refused_ GUARDED_BY(mutex_) = false;  // the last question about producers, for all its topics
 };
 
 }  // namespace barnabas::proxy

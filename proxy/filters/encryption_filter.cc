@@ -220,6 +220,7 @@ class EncryptionFilter final : public Filter {
                               context.client->lasting_notes->find<BrokerLogin>() != nullptr);
     if (plan.splitting == kChecked && !limits_->allows_checks(topic).value_or(!lacks_login))
       plan.splitting = kNeedsRights;
+    plan.has_create_time = plan.splitting == kChecked && limits_->has_create_time(topic);
     plan.is_cut = is_cut && (plan.splitting == kFree || plan.splitting == kChecked);
     if (plan.is_cut) plan.plain.assign(plain.begin(), plain.end());
     return plan;

@@ -95,6 +95,13 @@ def produce(client, topic, *batches):
     return [(one["ErrorCode"], one["BaseOffset"]) for one in (answer(client) for _ in batches)]
 
 
+def write_everywhere(client, topic, partitions, batch):
+    data = [{"Index": index, "Records": batch} for index in range(partitions)]
+    request = {"Acks": -1, "TimeoutMs": 30_000, "TopicData": [{"Name": topic, "PartitionData": data}]}
+    answers = client.call("Produce", request, 9)["Responses"][0]["PartitionResponses"]
+    return {(one["ErrorCode"], one["BaseOffset"]) for one in answers}
+
+
 def new_producer(client):
     return succeed(client, "InitProducerId", {"TransactionalId": None}, 1)["ProducerId"]
 
@@ -221,15 +228,47 @@ def test_a_writer_cannot_guess_stored_values(proxy, name):
             0, 0, OUT_OF_ORDER, OUT_OF_ORDER]
 
 
-def test_only_the_first_batches_of_a_connection_are_read_back(broker, start, name, tmp_path, stack):
-    faults = "faults: [Fetch delay=1 count=1, Fetch error=KAFKA_STORAGE_ERROR]"
+def test_new_batches_for_many_partitions_are_not_read_back(broker, start, name, tmp_path, stack):
+    faults = "faults: [Fetch delay=1 count=10, Fetch error=KAFKA_STORAGE_ERROR]"
     proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
     with named(proxy.address, "kgo") as client:
-        create(client, name, configs={**SMALL, "message.timestamp.type": "LogAppendTime"})
+        create(client, name, 500, configs={"message.timestamp.type": "LogAppendTime"})
         producer = new_producer(client)
-        batches = [numbered(*one, producer) for one in ((0, 1), (1, 100), (101, 1), (102, 100))]
-        assert produce(client, name, *batches) == [(0, 0), (0, 1), (0, 101), (0, 102)]
-        assert produce(client, name, batches[-1]) == [(TIMED_OUT, -1)]
+        for sequence in range(3):
+            assert write_everywhere(client, name, 500, numbered(sequence, 1, producer)) == {(0, sequence)}
+
+
+@pytest.mark.parametrize("clock", CLOCKS)
+def test_a_repeated_request_for_many_partitions_is_checked_in_time(proxy, name, clock):
+    with named(proxy.address, "kgo") as before, named(proxy.address, "kgo") as after:
+        create(before, name, 2000, configs={"message.timestamp.type": clock})
+        batch = numbered(0, 1, new_producer(before))
+        assert [write_everywhere(client, name, 2000, batch) for client in (before, after)] == [{(0, 0)}] * 2
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize("clock", CLOCKS)
+def test_the_broker_decides_if_the_log_cannot_be_read(broker, start, name, clock, tmp_path, stack):
+    faults = "faults: [Fetch error=TOPIC_AUTHORIZATION_FAILED]"
+    proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
+    with named(proxy.address, "kgo") as client:
+        create(client, name, configs={**SMALL, "message.timestamp.type": clock, "cleanup.policy": "compact"})
+        producer = new_producer(client)
+        batches = [numbered(*one, producer) for one in ((0, 1), (0, 1), (1, 100))]
+        assert produce(client, name, *batches) == [(0, 0), (0, 0), (0, 1)]
+        assert produce(client, name, numbered(101, 100, producer, 20)) == [(INVALID_RECORD, -1)]
+        assert produce(client, name, numbered(101, 100, producer, shift=5000)) == [(OUT_OF_ORDER, -1)]
+
+
+@pytest.mark.parametrize("clock", CLOCKS)
+@pytest.mark.parametrize("readers", ["", "decrypt: [principal=User:other]"])
+def test_two_proxies_in_a_row_store_each_record_once(broker, start, name, clock, readers):
+    with named(start("outer", upstream=start("inner", readers)).address, "kgo") as client:
+        create(client, name, configs={**SMALL, "message.timestamp.type": clock})
+        producer = new_producer(client)
+        batches = [numbered(*one, producer) for one in ((0, 1), (0, 1), (1, 100), (101, 1))]
+        assert produce(client, name, *batches) == [(0, 0), (0, 0), (0, 1), (0, 101)]
+    assert len(read(broker.address, name)) == 102
 
 
 def test_the_software_is_known_after_a_login_at_the_proxy(start, name, tmp_path):
