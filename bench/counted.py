@@ -21,10 +21,11 @@ class Counted(Barnabas):
 
     def command(self) -> Command:
         return ["valgrind", "--tool=callgrind", "--collect-systime=yes", "--compress-strings=no",
+                "--toggle-collect=barnabas::network::EventLoop::run()",
                 f"--callgrind-out-file={self.folder}/counts", *super().command()]
 
     def take_counts(self) -> Counts:
-        """Returns what it has done since the last call. With PROFILES, that folder gets Callgrind's file."""
+        """Returns what its I/O threads did since the last call. With PROFILES, that folder gets Callgrind's file."""
         subprocess.run(["callgrind_control", "-d", str(self.process.pid)], check=False, capture_output=True)
         dump = max(self.folder.glob("counts.*"), key=lambda path: int(path.suffix[1:]), default=None)
         text = dump.read_text() if dump else ""

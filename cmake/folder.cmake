@@ -20,12 +20,17 @@ function(barnabas_test_code target)
 endfunction()
 
 # Two thirds of the release build is optimization, mostly of inlined code. Hot targets touch every byte or record, and
-# get the preset's -O2. No record of a Kafka client passes through the cold ones. All other targets are warm.
+# get the preset's -O2. No record of a Kafka client passes through the cold ones. All other targets are warm,
+# except for the files that they name with barnabas_hot_sources.
 set(BARNABAS_HOT_TARGETS network dispatch storage records common)
 set(BARNABAS_COLD_TARGETS apps controller network_http node services proxy_http services_registry tools)
 set(BARNABAS_OPTIONS_hot "")
 set(BARNABAS_OPTIONS_warm $<$<CXX_COMPILER_ID:Clang>:-Os>)
 set(BARNABAS_OPTIONS_cold $<IF:$<CXX_COMPILER_ID:Clang>,-Oz,-O1>)
+
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang) # checks the attributes of common/mutex.h, as ./dev locks does
+  set(BARNABAS_LOCK_CHECKS -Werror=thread-safety -Werror=thread-safety-beta)
+endif()
 
 # The preset "tuned" optimizes the path of records by the profile in BARNABAS_PROFILE, and across folders. Without a
 # profile, it makes a program that records one.
@@ -85,10 +90,31 @@ function(barnabas_folder)
   target_link_libraries(${ARG_NAME} PUBLIC ${ARG_NEEDS} Threads::Threads)
   barnabas_program_code(${ARG_NAME})
   barnabas_unity(${ARG_NAME} 72)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang) # checks the attributes of common/mutex.h, as ./dev locks does
-    target_compile_options(${ARG_NAME} PRIVATE -Werror=thread-safety -Werror=thread-safety-beta)
-  endif()
+  target_compile_options(${ARG_NAME} PRIVATE ${BARNABAS_LOCK_CHECKS})
   barnabas_folder_tests(${ARG_NAME})
+endfunction()
+
+# barnabas_hot_sources(<target> <regex>): compiles the matching sources of a warm target as a hot one, in one unit.
+# Call it after the target has all its sources.
+function(barnabas_hot_sources target regex)
+  if(target IN_LIST BARNABAS_TUNED_TARGETS OR NOT CMAKE_BUILD_TYPE STREQUAL Release)
+    return()
+  endif()
+  get_target_property(warm ${target} SOURCES)
+  set(hot ${warm})
+  list(FILTER hot INCLUDE REGEX ${regex})
+  list(FILTER warm EXCLUDE REGEX ${regex})
+  add_library(${target}_hot OBJECT ${hot})
+  get_target_property(needs ${target} LINK_LIBRARIES)
+  target_link_libraries(${target}_hot PRIVATE ${needs})
+  target_include_directories(${target}_hot PRIVATE $<TARGET_PROPERTY:${target},INCLUDE_DIRECTORIES>)
+  target_compile_options(${target}_hot PRIVATE ${BARNABAS_LOCK_CHECKS})
+  target_precompile_headers(${target}_hot REUSE_FROM precompiled_hot)
+  add_dependencies(${target}_hot protocol_generated)
+  barnabas_unity(${target}_hot 72)
+  set_target_properties(${target} PROPERTIES SOURCES "${warm}")
+  barnabas_unity(${target} 72)
+  target_sources(${target} PRIVATE $<TARGET_OBJECTS:${target}_hot>)
 endfunction()
 
 # Lists every .cc below the current folder, without those of inner folders that have a CMakeLists.txt.

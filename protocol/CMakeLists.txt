@@ -22,6 +22,7 @@ list(FILTER own_sources EXCLUDE REGEX "(^|/)(testing|schemas-check)/")
 set_target_properties(protocol PROPERTIES SOURCES "${own_sources}")
 target_sources(protocol PRIVATE ${codec_sources})
 barnabas_unity(protocol 72)
+barnabas_hot_sources(protocol "^wire/|/messages/((produce|fetch)_(request|response)|(request|response)_header)\\.cc$")
 
 # Fills and lists all messages. For tests and the comparison with Kafka only; not linked into any program.
 if(BARNABAS_TESTS)
