@@ -25,10 +25,11 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
   BatchSearch(client::Sender& sender, SoughtBatch batch, std::function<void(SearchOutcome)> done)
       : sender_(sender), batch_(std::move(batch)), done_(std::move(done)) {}
 
-  void begin(std::optional<std::int64_t> known_offset, std::int32_t leader) {
+  void begin(std::optional<std::int64_t> known_offset, std::atomic<std::int32_t>* leader) {
     known_offset_ = known_offset;
+    shared_leader_ = leader;
     if (known_offset && *known_offset < 0) return fail(false);  // another proxy has split it again
-    if (leader >= 0) return ask_leader(leader);
+    if (leader != nullptr && *leader >= 0) return ask_leader(*leader);
     protocol::MetadataRequest request;
     request.allow_auto_topic_creation = false;
     request.topics->emplace_back().name = batch_.topic;
@@ -90,6 +91,7 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
   void ask_leader(std::int32_t leader) {
     if (leader < 0) return fail(true);
     target_ = {client::Target::Kind::kNode, leader};
+    if (shared_leader_ != nullptr) *shared_leader_ = leader;
     if (known_offset_ && !batch_.is_of_transaction) return read_known();
     protocol::DescribeProducersRequest request;
     request.topics.emplace_back().name = batch_.topic;
@@ -182,7 +184,6 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
 
   void finish() {
     FoundPieces found;
-    found.leader = target_.node;
     for (auto& [first, bytes] : pieces_) {
       if (first != found.records.count) continue;
       const records::BatchView piece(bytes);
@@ -199,6 +200,7 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
   const SoughtBatch batch_;
   const std::function<void(SearchOutcome)> done_;
   client::Target target_;
+  std::atomic<std::int32_t>* shared_leader_ = nullptr;
   std::optional<std::int64_t> known_offset_;
   std::int64_t transaction_start_ = 0, log_start_ = 0, log_end_ = 0;
   std::int64_t from_ = 0, next_ = 0, until_ = 0;  // the window
@@ -210,12 +212,12 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
 }  // namespace
 
 void search_batch(client::Sender& sender, SoughtBatch batch, std::function<void(SearchOutcome)> done) {
-  std::make_shared<BatchSearch>(sender, std::move(batch), std::move(done))->begin(std::nullopt, -1);
+  std::make_shared<BatchSearch>(sender, std::move(batch), std::move(done))->begin(std::nullopt, nullptr);
 }
 
-void read_batch(client::Sender& sender, SoughtBatch batch, std::int64_t offset, std::int32_t leader,
-                std::function<void(SearchOutcome)> done) {
-  std::make_shared<BatchSearch>(sender, std::move(batch), std::move(done))->begin(offset, leader);
+void read_batch(client::Sender& sender, SoughtBatch batch, std::int64_t offset,
+                std::atomic<std::int32_t>& leader, std::function<void(SearchOutcome)> done) {
+  std::make_shared<BatchSearch>(sender, std::move(batch), std::move(done))->begin(offset, &leader);
 }
 
 }  // namespace barnabas::proxy

@@ -1,6 +1,7 @@
 // Finds a batch of an idempotent producer, or its pieces, in a log.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -52,15 +53,14 @@ enum class SearchFailure : std::uint8_t {
 
 struct FoundPieces {
   StoredRecords records;
-  std::int32_t leader = -1;
   std::vector<Buffer> batches;  // as in the log, in the order of their sequences
 };
 using SearchOutcome = Result<FoundPieces, SearchFailure>;
 
 // Counts only replicated records. Calls `done` once, on the sender's thread.
 void search_batch(client::Sender& sender, SoughtBatch batch, std::function<void(SearchOutcome)> done);
-// The same for a batch that the broker has acknowledged with this offset. `leader` is -1 if it is unknown.
-void read_batch(client::Sender& sender, SoughtBatch batch, std::int64_t offset, std::int32_t leader,
-                std::function<void(SearchOutcome)> done);
+// The same for a batch that the broker has acknowledged with this offset. Sets `leader` if it is -1.
+void read_batch(client::Sender& sender, SoughtBatch batch, std::int64_t offset,
+                std::atomic<std::int32_t>& leader, std::function<void(SearchOutcome)> done);
 
 }  // namespace barnabas::proxy

@@ -1,9 +1,9 @@
 // What a connection knows for telling a broker's new appends from its duplicates, without reading the log.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
-#include <set>
+#include <map>
+#include <optional>
 #include <string>
 #include <tuple>
 
@@ -11,39 +11,38 @@
 
 namespace barnabas::proxy {
 
-// A lasting note of the connection. `sent_ms` is the proxy's monotonic time at which it has sent the records.
+// How the proxy knows that acknowledged records were new to the broker.
+enum class Novelty : std::uint8_t { kUnknown, kAssumed, kProven };
+
+// A lasting note of the connection.
 class DuplicateSigns {
  public:
-  // With LogAppendTime, a duplicate has a time from before it was sent. The clocks differ, so this compares
-  // with the appends that are known to be new.
-  bool seems_old(std::int64_t append_time_ms, std::int64_t sent_ms) const {
-    return sent_ms - append_time_ms > lag_ms_;
-  }
-  void note_append(std::int64_t append_time_ms, std::int64_t sent_ms) {
-    lag_ms_ = std::max(lag_ms_, sent_ms - append_time_ms);
-  }
+  // Records that continue a new append are new too, because the broker had no later sequences.
+  Novelty novelty_of(const SoughtBatch& records) const;
+  void note_answer(const SoughtBatch& records, Novelty novelty);
 
-  // Whether the last batch for this partition has failed, and has left pieces in the log.
-  bool has_left_pieces(const SoughtBatch& batch) const {
-    return !failed_.empty() && failed_.contains(key_of(batch));
-  }
-  void set_left_pieces(const SoughtBatch& batch, bool has_left) {
-    if (failed_.size() == kMaxFailures) failed_.erase(failed_.begin());
-    if (has_left)
-      failed_.insert(key_of(batch));
-    else if (!failed_.empty())
-      failed_.erase(key_of(batch));
-  }
+  // The content of the failed batch whose pieces may have the first sequence of this one.
+  std::optional<std::size_t> failed_content(const SoughtBatch& batch) const;
+  // `content` is a hash of the plain records.
+  void note_failure(const SoughtBatch& batch, std::size_t content);
+  void note_success(const SoughtBatch& batch);
 
  private:
-  using Key = std::tuple<std::int64_t, std::int16_t, std::int32_t, std::string>;
-  static constexpr std::size_t kMaxFailures = 10'000;
-  static Key key_of(const SoughtBatch& batch) {
-    return {batch.producer, batch.epoch, batch.partition, batch.topic};
-  }
+  struct Failure {
+    std::int32_t sequence = 0, count = 0;
+    std::size_t content = 0;
+  };
+  struct Stream {
+    std::int16_t epoch = -1;
+    Novelty novelty = Novelty::kUnknown;
+    std::int32_t next_sequence = -1;
+    std::optional<Failure> failure = std::nullopt;
+  };
 
-  std::int64_t lag_ms_ = INT64_MIN;
-  std::set<Key> failed_;
+  const Stream* find(const SoughtBatch& batch) const;
+  Stream& stream_of(const SoughtBatch& batch);
+
+  std::map<std::tuple<std::int64_t, std::int32_t, std::string>, Stream, std::less<>> streams_;
 };
 
 }  // namespace barnabas::proxy

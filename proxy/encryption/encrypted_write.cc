@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/clock.h"
 #include "common/logging.h"
 #include "common/once_a_second.h"
 #include "proxy/encryption/size_limits.h"
@@ -52,7 +51,6 @@ EncryptedWrite* EncryptedWrite::of(FilterContext* context) {
 void EncryptedWrite::begin(Message& request) {
   constexpr std::int16_t kFirstWithIds = 13;
   version_ = request.version;
-  sent_ms_ = SystemClock().monotonic_ms();
   awaits_replicas_ = request["acks"].number() < 0;
   visit_names(request, [&](const Name& name) {
     if (name.entity != protocol::Entity::kTopic) return Fate::kStays;
@@ -125,28 +123,33 @@ std::vector<EncryptedWrite::Answer*> EncryptedWrite::answers_in(protocol::Produc
   return answers;
 }
 
+// The same records in another transaction are no retry, so there only the log can tell.
+void EncryptedWrite::recall_failure(Batch& batch) const {
+  const std::optional<std::size_t> failed = signs().failed_content(batch.sought);
+  batch.is_retry = failed && !batch.sought.is_of_transaction && !batch.plain.empty() &&
+                   *failed == hash_of_content(records::BatchView(batch.plain));
+  batch.is_reuse = failed && !batch.is_retry;
+}
+
 // A broker gives the time of a duplicate even if the topic has no LogAppendTime, unless its records have
 // none.
 bool EncryptedWrite::may_be_duplicate(const Batch& batch, const Answer& answer) const {
   if (batch.splitting != Splitting::kChecked || answer.error_code != 0) return false;
-  if (signs().has_left_pieces(batch.sought)) return true;
-  if (answer.log_append_time_ms >= 0)
-    return batch.has_create_time || signs().seems_old(answer.log_append_time_ms, sent_ms_);
-  return !batch.is_whole && records::BatchView(batch.piece.contiguous()).max_timestamp() < 0;
+  if (batch.is_reuse) return true;
+  if (answer.log_append_time_ms < 0)
+    return !batch.is_whole && records::BatchView(batch.piece.contiguous()).max_timestamp() < 0;
+  const Novelty novelty = signs().novelty_of(batch.sent_records());
+  return batch.has_create_time || novelty < (batch.is_whole ? Novelty::kAssumed : Novelty::kProven);
 }
 
 bool EncryptedWrite::searches(const std::vector<Answer*>& answers, const Resume& resume) {
-  // The first check finds the leader and the lag of its clock, which may spare the others.
+  // The first check finds the leader for the others.
   constexpr int kChecksAtOnce = 64;
   int checks_left = leader_ < 0 ? 1 : kChecksAtOnce;
   std::optional<SearchFailure> outage;
-  for (std::size_t index = 0; index < batches_.size(); ++index) {
-    const Batch& batch = batches_[index];
-    if (batch.sent == 0 || !batch.found) continue;
-    if (!*batch.found && may_pass(batch.found->error())) outage = batch.found->error();
-    if (const std::int64_t time_ms = answers[index]->log_append_time_ms; batch.is_appended && time_ms >= 0)
-      signs().note_append(time_ms, sent_ms_);
-  }
+  for (const Batch& batch : batches_)
+    if (batch.sent > 0 && batch.found && !*batch.found && may_pass(batch.found->error()))
+      outage = batch.found->error();
   bool has_begun = false;
   for (std::size_t index = 0; index < batches_.size() && checks_left > 0; ++index) {
     Batch& batch = batches_[index];
@@ -167,23 +170,19 @@ bool EncryptedWrite::searches(const std::vector<Answer*>& answers, const Resume&
 
 void EncryptedWrite::search(Batch& batch, std::optional<std::int64_t> offset, const Resume& resume) {
   ++searches_;
-  const auto end = [self = shared_from_this(), &batch, offset, resume](Found found) {
-    // If its checks cannot succeed, a topic with LogAppendTime must not need one for each batch.
-    batch.is_appended |=
-        offset && !found && found.error() == SearchFailure::kLasting && !batch.has_create_time;
+  const auto end = [self = shared_from_this(), &batch, resume](Found found) {
     batch.found = found;
     if (--self->searches_ == 0) resume();
   };
-  const auto done = [this, &batch, end, offset,
-                     sent = offset ? batch.piece : batch.whole](SearchOutcome found) {
+  const auto done = [this, &batch, end, sent = offset ? batch.piece : batch.whole](SearchOutcome found) {
     if (!found) return end(unexpected(found.error()));
-    if (offset) leader_ = found->leader;
     if (batch.splitting != Splitting::kChecked || found->batches.empty()) return end(found->records);
     check_->compare(sent, std::move(found->batches), [&batch, end, records = found->records](Likeness is) {
       if (is == Likeness::kUnknown) return end(unexpected(SearchFailure::kTemporary));
       if (is == Likeness::kUnreadable) return end(unexpected(SearchFailure::kLasting));
       if (is == Likeness::kOther) return end(unexpected(SearchFailure::kOtherRecords));
-      batch.is_appended = is == Likeness::kSameWrite;
+      if (is == Likeness::kSameWrite) batch.novelty = Novelty::kProven;
+      if (is == Likeness::kSameBytes) batch.novelty = Novelty::kAssumed;
       end(records);
     });
   };
@@ -193,19 +192,26 @@ void EncryptedWrite::search(Batch& batch, std::optional<std::int64_t> offset, co
     search_batch(*own_client_, batch.sought, done);
 }
 
-// If the log cannot be read, an acknowledgement counts unless the connection has seen pieces stay behind.
+// If the log cannot be read, an acknowledgement counts unless the connection has seen other pieces stay
+// behind. The client repeats pieces and known duplicates if that may pass.
 bool EncryptedWrite::passes_check(Batch& batch, Answer& answer) const {
-  batch.is_appended = false;
-  const bool has_failed = batch.found && !*batch.found;
-  if (has_failed && may_pass(batch.found->error())) return true;
-  const bool is_doubtful = answer.error_code != 0 || signs().has_left_pieces(batch.sought);
-  if ((has_failed && (is_doubtful || batch.found->error() == SearchFailure::kOtherRecords)) ||
-      failed_batches().demands_abort(batch.sought)) {
-    demand_new_epoch(batch.sought, answer);
-    return false;
-  }
-  if (answer.error_code == 0) batch.found.reset();
-  return true;
+  const std::optional<SearchFailure> failure =
+      batch.found && !*batch.found ? std::optional(batch.found->error()) : std::nullopt;
+  const bool is_acknowledged = answer.error_code == 0;
+  const bool is_doubtful = batch.is_reuse || (!is_acknowledged && !batch.is_retry);
+  const bool is_likely_new = is_acknowledged && batch.is_whole && !batch.has_create_time && !is_doubtful;
+  const bool is_postponed = failure && may_pass(*failure) && !is_likely_new;
+  const bool is_refused =
+      !is_postponed && (failure == SearchFailure::kOtherRecords || (failure && is_doubtful) ||
+                        failed_batches().demands_abort(batch.sought));
+  Novelty novelty = std::exchange(batch.novelty, Novelty::kUnknown);
+  if (!batch.found) novelty = signs().novelty_of(batch.sent_records());
+  if (failure) novelty = Novelty::kAssumed;
+  const bool counts = is_acknowledged && !is_postponed && !is_refused;
+  signs().note_answer(batch.sent_records(), counts ? novelty : Novelty::kUnknown);
+  if (counts) batch.found.reset();
+  if (is_refused) demand_new_epoch(batch.sought, answer);
+  return !is_refused;
 }
 
 bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
@@ -262,10 +268,14 @@ bool EncryptedWrite::advance(Batch& batch, Answer& answer) const {
 }
 
 void EncryptedWrite::note_end(const Batch& batch, const Answer& answer) const {
-  if (batch.splitting == Splitting::kChecked && (answer.error_code == 0 || batch.stored.count > 0))
-    signs().set_left_pieces(batch.sought, answer.error_code != 0);
-  if (batch.is_whole || batch.sought.producer >= 0 || answer.error_code == 0) return;
   const ErrorCode code = protocol::error_from_wire(answer.error_code);
+  if (batch.splitting == Splitting::kChecked) {
+    if (code == ErrorCode::kNone)
+      signs().note_success(batch.sought);
+    else if (!batch.is_whole && (batch.stored.count > 0 || protocol::is_retriable(code)))
+      signs().note_failure(batch.sought, hash_of_content(records::BatchView(batch.plain)));
+  }
+  if (batch.is_whole || batch.sought.producer >= 0 || code == ErrorCode::kNone) return;
   // A retry may skip only pieces that outlast their leader, in a topic that still exists.
   const bool may_skip = awaits_replicas_ && protocol::is_retriable(code) &&
                         code != ErrorCode::kUnknownTopicOrPartition && code != ErrorCode::kUnknownTopicId;
@@ -306,13 +316,14 @@ Result<EncryptedWrite::Step, std::string> EncryptedWrite::take_response(ByteView
   if (held_bytes_ == 0 && !has_check && !has_failed_partition(response)) return Step();
   const std::vector<Answer*> answers = answers_in(response);
   for (std::size_t index = 0; index < batches_.size(); ++index) {
-    const Batch& batch = batches_[index];
+    Batch& batch = batches_[index];
     if (batch.sent == 0) continue;
     if (answers[index] == nullptr)
       return unexpected(concat("a Produce response lacks a partition of ", batch.sought.topic));
+    if (batch.splitting != Splitting::kChecked) continue;
+    if (batch.stored.count == 0) recall_failure(batch);
     // Such an answer has no offset, so only a search can check it.
-    if (batch.splitting == Splitting::kChecked &&
-        answers[index]->error_code == protocol::wire(ErrorCode::kDuplicateSequenceNumber))
+    if (answers[index]->error_code == protocol::wire(ErrorCode::kDuplicateSequenceNumber))
       answers[index]->error_code = protocol::wire(ErrorCode::kOutOfOrderSequenceNumber);
   }
   if (searches(answers, resume)) return Step{Step::Kind::kWaits};
@@ -350,7 +361,6 @@ Result<EncryptedWrite::Step, std::string> EncryptedWrite::take_response(ByteView
     partition.records = next_piece(batch);
   }
   if (last == nullptr) return conclude();
-  sent_ms_ = SystemClock().monotonic_ms();
   auto encoded = encode_frame(request_.header, next, version_);
   if (!encoded) return unexpected(std::move(encoded.error()));
   return Step{Step::Kind::kSends, std::move(*encoded)};

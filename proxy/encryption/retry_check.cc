@@ -46,7 +46,8 @@ Likeness likeness_of(const records::BatchView& sent, const std::vector<Buffer>& 
     if (walk.fault() != records::RecordFault::kNone) return Likeness::kUnreadable;
   }
   if (!has_compared) return Likeness::kUnreadable;
-  return has_own_ciphertext && !has_other_ciphertext ? Likeness::kSameWrite : Likeness::kSameRecords;
+  if (has_other_ciphertext) return Likeness::kSameRecords;
+  return has_own_ciphertext ? Likeness::kSameWrite : Likeness::kSameBytes;
 }
 
 }  // namespace
@@ -64,7 +65,8 @@ void RetryCheck::compare(Payload sent, std::vector<Buffer> stored, std::function
 Likeness RetryCheck::judge(const records::BatchView& sent, Likeness found) {
   const std::pair epoch(sent.producer_id(), sent.producer_epoch());
   const MutexLock lock(mutex_);
-  if (found == Likeness::kSameRecords && refuted_.contains(epoch)) return Likeness::kOther;
+  const bool may_be_guess = found == Likeness::kSameRecords || found == Likeness::kSameBytes;
+  if (may_be_guess && refuted_.contains(epoch)) return Likeness::kOther;
   if (found != Likeness::kOther) return found;
   if (refuted_.size() == kMaxRefuted) refuted_.clear();
   refuted_.insert(epoch);

@@ -17,6 +17,7 @@ namespace barnabas::proxy {
 enum class Likeness : std::uint8_t {
   kSameWrite,    // the log has this very ciphertext, so the broker has appended it
   kSameRecords,  // an earlier attempt has stored them
+  kSameBytes,    // either of these, because the records have no values
   kOther,
   kUnknown,    // a key is not available at the moment
   kUnreadable  // the stored records are gone, or have a key that this proxy lacks

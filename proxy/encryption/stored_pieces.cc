@@ -7,19 +7,28 @@
 namespace barnabas::proxy {
 namespace {
 
+std::size_t hash_after(std::size_t hash, const records::RecordView& record) {
+  for (const auto& part : {record.key, record.value, std::optional(record.headers.bytes())})
+    hash = hash * 1'000'003 + (part ? std::hash<std::string_view>()(as_text(*part)) : 1);
+  return hash;
+}
+
 std::vector<std::size_t> hashes_of_records(const records::BatchView& batch, std::int32_t count) {
   std::vector<std::size_t> hashes;
   records::BatchRecords walk(batch);
-  for (const records::RecordView* record = nullptr; count-- > 0 && (record = walk.next()) != nullptr;) {
-    auto hash = static_cast<std::size_t>(walk.timestamp());
-    for (const auto& part : {record->key, record->value, std::optional(record->headers.bytes())})
-      hash = hash * 1'000'003 + (part ? std::hash<std::string_view>()(as_text(*part)) : 1);
-    hashes.push_back(hash);
-  }
+  for (const records::RecordView* record = nullptr; count-- > 0 && (record = walk.next()) != nullptr;)
+    hashes.push_back(hash_after(static_cast<std::size_t>(walk.timestamp()), *record));
   return hashes;
 }
 
 }  // namespace
+
+std::size_t hash_of_content(const records::BatchView& batch) {
+  auto hash = static_cast<std::size_t>(batch.base_sequence());
+  records::BatchRecords walk(batch);
+  while (const records::RecordView* record = walk.next()) hash = hash_after(hash, *record);
+  return hash;
+}
 
 void StoredPieces::add(const std::string& topic, std::int64_t partition, const records::BatchView& batch,
                        const StoredRecords& stored) {

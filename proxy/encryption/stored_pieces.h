@@ -13,6 +13,9 @@
 
 namespace barnabas::proxy {
 
+// Of the first sequence and of all keys, values and headers. KafkaJS renews timestamps for a retry.
+std::size_t hash_of_content(const records::BatchView& batch);
+
 // Keeps a hash of each. Batches are valid and as the client has sent them. Any thread.
 class StoredPieces {
  public:

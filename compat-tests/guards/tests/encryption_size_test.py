@@ -228,14 +228,51 @@ def test_a_writer_cannot_guess_stored_values(proxy, name):
             0, 0, OUT_OF_ORDER, OUT_OF_ORDER]
 
 
-def test_new_batches_for_many_partitions_are_not_read_back(broker, start, name, tmp_path, stack):
-    faults = "faults: [Fetch delay=1 count=10, Fetch error=KAFKA_STORAGE_ERROR]"
+def test_only_the_first_batch_of_a_partition_is_read_back(broker, start, name, tmp_path, stack):
+    faults = "faults: [Fetch delay=1 count=500, Fetch error=KAFKA_STORAGE_ERROR]"
     proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
     with named(proxy.address, "kgo") as client:
-        create(client, name, 500, configs={"message.timestamp.type": "LogAppendTime"})
+        create(client, name, 500, configs={**SMALL, "message.timestamp.type": "LogAppendTime"})
         producer = new_producer(client)
         for sequence in range(3):
             assert write_everywhere(client, name, 500, numbered(sequence, 1, producer)) == {(0, sequence)}
+        assert produce(client, name, numbered(3, 100, producer)) == [(0, 3)]
+        assert produce(client, name, numbered(3, 100, producer)) == [(TIMED_OUT, -1)]
+
+
+def test_small_batches_pass_while_the_log_is_out_of_reach(broker, start, name, tmp_path, stack):
+    faults = "faults: [Fetch error=KAFKA_STORAGE_ERROR]"
+    proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
+    with named(proxy.address, "kgo") as client:
+        create(client, name, configs={"message.timestamp.type": "LogAppendTime"})
+        assert produce(client, name, numbered(0, 1, new_producer(client))) == [(0, 0)]
+
+
+def test_sequences_that_are_reused_at_once_on_another_connection_are_refused(proxy, name):
+    settings = {**SMALL, "message.timestamp.type": "LogAppendTime", "cleanup.policy": "compact"}
+    with named(proxy.address, "kgo") as before, named(proxy.address, "kgo") as after:
+        create(before, name, configs=settings)
+        for producer in [new_producer(before) for _ in range(50)]:
+            failing, other = numbered(0, 100, producer, 20), numbered(0, 100, producer, shift=5000)
+            assert produce(after, name, numbered(0, 1, new_producer(after)))[0][0] == 0
+            assert produce(before, name, failing) + produce(after, name, other) == [
+                (INVALID_RECORD, -1), (OUT_OF_ORDER, -1)]
+
+
+@pytest.mark.parametrize("clock", CLOCKS)
+@pytest.mark.parametrize("piece", [0, 2, 7])
+def test_a_connection_knows_a_retry_without_the_log(broker, start, name, clock, piece, tmp_path, stack):
+    passing = f"Produce delay=1 count={piece}, " if piece else ""
+    failing = "Produce error=REQUEST_TIMED_OUT count=1"
+    faults = f"faults: [Fetch error=TOPIC_AUTHORIZATION_FAILED, {passing}{failing}]"
+    proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
+    with named(proxy.address, "kgo") as client:
+        create(client, name, configs={**SMALL, "message.timestamp.type": clock})
+        producer = new_producer(client)
+        batches = [numbered(0, 100, producer, stamp=stamp, shift=shift)
+                   for stamp, shift in ((1, 0), (1, 5000), (2, 0))]
+        assert [error for error, _ in produce(client, name, *batches)] == [TIMED_OUT, OUT_OF_ORDER, 0]
+    assert stored(start("reader"), name) == numbers(0, 100)
 
 
 @pytest.mark.parametrize("clock", CLOCKS)
