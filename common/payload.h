@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "common/bytes.h"
@@ -23,14 +24,31 @@ struct FileSlice {
 class Payload {
  public:
   struct Piece {
-    SharedBytes bytes;  // used when file.fd < 0
-    FileSlice file;
-    bool is_file() const { return file.fd >= 0; }
-    std::size_t size() const { return is_file() ? static_cast<std::size_t>(file.length) : bytes.size(); }
+    SharedBytes bytes;  // of a file, only the owner
+    int fd = -1;
+    std::int64_t position = 0, length = 0;  // in the file
+
+    bool is_file() const { return fd >= 0; }
+    FileSlice file() const { return {bytes.owner, fd, position, length}; }
+    std::size_t size() const { return is_file() ? static_cast<std::size_t>(length) : bytes.size(); }
   };
 
   Payload() = default;
-  explicit Payload(SharedBytes bytes) { append(std::move(bytes)); }
+  explicit Payload(SharedBytes bytes) : size_(bytes.size()) {
+    if (size_ > 0) only_.bytes = std::move(bytes);
+  }
+  Payload(const Payload& other);
+  Payload(Payload&& other) noexcept
+      : only_(std::move(other.only_)),
+        several_(std::move(other.several_)),
+        size_(std::exchange(other.size_, 0)) {}
+  Payload& operator=(const Payload& other) { return *this = Payload(other); }
+  Payload& operator=(Payload&& other) noexcept {
+    only_ = std::move(other.only_);
+    several_ = std::move(other.several_);
+    size_ = std::exchange(other.size_, 0);
+    return *this;
+  }
 
   // Does not copy `bytes`: the payload is valid while they are.
   static Payload borrow(ByteView bytes) { return Payload(SharedBytes::borrow(bytes)); }
@@ -39,10 +57,15 @@ class Payload {
   void append(SharedBytes bytes);
   void append(FileSlice slice);
   void append(Payload&& other);
+  // Makes room for so many pieces.
+  void reserve(std::size_t pieces);
 
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
-  std::span<const Piece> pieces() const { return pieces_; }
+  std::span<const Piece> pieces() const {
+    if (several_) return *several_;
+    return {&only_, empty() ? 0U : 1U};
+  }
 
   // Returns the bytes as one view. Asserts that the payload is empty or a single piece of memory, which is
   // always the case in decoded requests.
@@ -52,7 +75,10 @@ class Payload {
   Buffer to_buffer() const;
 
  private:
-  std::vector<Piece> pieces_;
+  void add(Piece&& piece);
+
+  Piece only_;                                   // Most payloads have one piece, and then allocate nothing.
+  std::unique_ptr<std::vector<Piece>> several_;  // has all pieces unless it is null
   std::size_t size_ = 0;
 };
 

@@ -68,7 +68,8 @@ class RawReply {
   RawReply(RawReply&&) noexcept = default;
   RawReply& operator=(RawReply&&) noexcept = default;
   ~RawReply() {
-    if (slot_.pending()) close("the request was dropped without an answer");
+    if (slot_.pending()) [[unlikely]]
+      close("the request was dropped without an answer");
   }
 
   std::int16_t version() const { return version_; }
@@ -138,7 +139,7 @@ class RawReply {
     if (trace_) trace_->replied(0);
     trace_.reset();
   }
-  void close(std::string_view reason) {
+  [[gnu::noinline]] void close(std::string_view reason) {
     slot().close(std::string(reason));
     if (trace_) trace_->closed(reason);
     trace_.reset();
@@ -201,7 +202,7 @@ template <class Response>
 class Reply {
  public:
   using Message = Response;
-  explicit Reply(RawReply raw) : raw_(std::move(raw)) {}
+  explicit Reply(RawReply&& raw) : raw_(std::move(raw)) {}
   std::int16_t version() const { return raw_.version(); }
   const std::shared_ptr<network::ResponseSink>& sink() const { return raw_.sink(); }
   void exempt() { raw_.exempt(); }

@@ -36,7 +36,7 @@ struct ResponseOutcome {
 class ResponseSink {
  public:
   virtual ~ResponseSink() = default;
-  virtual void complete(std::uint64_t sequence, ResponseOutcome outcome) = 0;
+  virtual void complete(std::uint64_t sequence, ResponseOutcome&& outcome) = 0;
   // Continues a waiting request on the thread of its connection, after that thread's current work. A sink
   // without a thread runs the task at once, so the caller must hold no lock.
   virtual void resume(Task task) { task(); }
@@ -89,12 +89,14 @@ class ResponseSlot {
   const std::shared_ptr<ResponseSink>& sink() const { return sink_; }
 
  private:
-  void finish(ResponseOutcome outcome) {
+  void finish(ResponseOutcome&& outcome) {
     if (const auto sink = std::exchange(sink_, nullptr)) sink->complete(sequence_, std::move(outcome));
   }
   void drop() {
-    if (sink_) close("a request was dropped without an answer");
+    if (sink_) [[unlikely]]
+      close_as_dropped();
   }
+  [[gnu::noinline]] void close_as_dropped() { close("a request was dropped without an answer"); }
 
   std::shared_ptr<ResponseSink> sink_;
   std::uint64_t sequence_ = 0;

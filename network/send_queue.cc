@@ -34,7 +34,7 @@ bool in_page_cache(int file, std::int64_t position, std::size_t bytes) {
   return last / kPageBytes == position / kPageBytes || page_in_cache(file, last);
 }
 
-void SendQueue::push(Payload frame, Note note, BudgetCharge charge) {
+void SendQueue::push(Payload&& frame, Note&& note, BudgetCharge charge) {
   ASSERT(frame.size() <= std::numeric_limits<std::int32_t>::max());
   // Remove sent frames here too, since a busy queue may never become empty.
   if (head_ >= 64 && head_ >= frames_.size() / 2) {
@@ -154,14 +154,14 @@ SendQueue::Progress SendQueue::flush(Transport& transport) {
     IoResult result;
     std::size_t offered = 0;
     if (const auto* piece = file_piece()) {
-      const std::int64_t position = piece->file.position + static_cast<std::int64_t>(at_.offset);
+      const std::int64_t position = piece->position + static_cast<std::int64_t>(at_.offset);
       offered = std::min(piece->size() - at_.offset, kProbeBytes);
       if (position >= warm_until_) {
         warm_until_ = position + static_cast<std::int64_t>(offered);
-        if (!in_page_cache(piece->file.fd, position, offered)) return Progress::kColdFile;
+        if (!in_page_cache(piece->fd, position, offered)) return Progress::kColdFile;
       }
       offered = std::min(offered, static_cast<std::size_t>(warm_until_ - position));
-      result = transport.send_file(piece->file.fd, position, offered);
+      result = transport.send_file(piece->fd, position, offered);
     } else {
       bool more = false;
       offered = gather(more);
@@ -178,7 +178,7 @@ SendQueue::Progress SendQueue::flush(Transport& transport) {
 FileSlice SendQueue::cold_slice() const {
   const auto* piece = file_piece();
   ASSERT(piece != nullptr);
-  FileSlice slice = piece->file;
+  FileSlice slice = piece->file();
   slice.position += static_cast<std::int64_t>(at_.offset);
   slice.length = static_cast<std::int64_t>(std::min(piece->size() - at_.offset, kProbeBytes));
   return slice;

@@ -27,7 +27,7 @@ class SendQueue {
     std::unique_ptr<SentObserver> observer = {};
   };
   // Adds the four-byte length. `charge` is released once the frame is sent.
-  void push(Payload frame, Note note, BudgetCharge charge = {});
+  void push(Payload&& frame, Note&& note, BudgetCharge charge = {});
   // Drops unsent frames and releases their memory and files.
   void discard();
   bool empty() const { return head_ == frames_.size(); }

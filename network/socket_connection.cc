@@ -111,7 +111,7 @@ void SocketConnection::close(std::string_view reason) {
   end(End::kOurs, reason);
 }
 
-void SocketConnection::complete(std::uint64_t sequence, ResponseOutcome outcome) {
+void SocketConnection::complete(std::uint64_t sequence, ResponseOutcome&& outcome) {
   if (!group_->loop().in_loop()) {
     group_->loop().post([self = shared_from_this(), sequence, outcome = std::move(outcome)]() mutable {
       self->settle(sequence, std::move(outcome));
@@ -143,33 +143,35 @@ void SocketConnection::schedule_pump() {
   });
 }
 
-void SocketConnection::settle(std::uint64_t sequence, ResponseOutcome outcome) {
+void SocketConnection::settle(std::uint64_t sequence, ResponseOutcome&& outcome) {
   if (!is_open() || sequence < first_pending_) return;
   ASSERT(sequence - first_pending_ < pending_.size());
-  pending_[sequence - first_pending_].outcome = std::move(outcome);
-  while (!pending_.empty() && pending_.front().outcome) {
-    ResponseOutcome next = std::move(*pending_.front().outcome);
-    pending_.pop_front();
-    ++first_pending_;
-    std::string reason;  // to close the connection
-    if (next.pause.count() > 0) pause_requests(next.pause);
-    if (next.kind == ResponseOutcome::Kind::kSend) {
-      std::string last = std::move(next.reason);
-      reason = queue_answer(std::move(next));
-      if (reason.empty()) reason = std::move(last);
-    } else if (next.kind == ResponseOutcome::Kind::kClose) {
-      reason = next.reason.empty() ? "closed by the handler" : std::move(next.reason);
-    }
-    if (reason.empty()) continue;
-    close_when_sent_ = std::move(reason);
-    // Later requests get no response.
-    first_pending_ += pending_.size();
-    pending_.clear();
+  if (sequence > first_pending_) {
+    pending_[sequence - first_pending_].outcome = std::make_unique<ResponseOutcome>(std::move(outcome));
+    return;
   }
+  settle_first(std::move(outcome));
+  while (!pending_.empty() && pending_.front().outcome)
+    settle_first(std::move(*std::exchange(pending_.front().outcome, nullptr)));
+}
+
+void SocketConnection::settle_first(ResponseOutcome&& outcome) {
+  pending_.pop_front();
+  ++first_pending_;
+  if (outcome.pause.count() > 0) pause_requests(outcome.pause);
+  if (outcome.kind == ResponseOutcome::Kind::kNothing) return;
+  if (outcome.kind == ResponseOutcome::Kind::kSend) {
+    if (std::string refusal = queue_answer(outcome); !refusal.empty()) outcome.reason = std::move(refusal);
+    if (outcome.reason.empty()) return;
+  }
+  close_when_sent_ = outcome.reason.empty() ? "closed by the handler" : std::move(outcome.reason);
+  // Later requests get no response.
+  first_pending_ += pending_.size();
+  pending_.clear();
 }
 
 // Returns the reason to close the connection if the response cannot be queued, otherwise an empty string.
-std::string SocketConnection::queue_answer(ResponseOutcome&& answer) {
+std::string SocketConnection::queue_answer(ResponseOutcome& answer) {
   SendQueue::Note note{answer.tag, group_->now_ns(), std::move(answer.observer)};
   const std::size_t bytes = answer.payload.size() < kLargeAnswerBytes ? 0 : bytes_in_memory(answer.payload);
   if (bytes < kLargeAnswerBytes) {

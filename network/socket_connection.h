@@ -48,7 +48,7 @@ class SocketConnection final : public Connection,
   }
   void logged_in() override { logged_in_ = true; }
 
-  void complete(std::uint64_t sequence, ResponseOutcome outcome) override;
+  void complete(std::uint64_t sequence, ResponseOutcome&& outcome) override;
   void resume(Task task) override;
   void on_readable() override;
   void on_writable() override;
@@ -73,7 +73,7 @@ class SocketConnection final : public Connection,
     kNeedsFile,  // the executor is reading a slice into the page cache
   };
   struct Pending {
-    std::optional<ResponseOutcome> outcome;
+    std::unique_ptr<ResponseOutcome> outcome;  // if it has overtaken an earlier one
   };
 
   bool is_open() const { return phase_ != Phase::kClosed; }
@@ -88,8 +88,9 @@ class SocketConnection final : public Connection,
   bool deliver();
   ResponseSlot begin_request();
   std::uint64_t next_request() const { return first_pending_ + pending_.size(); }  // its sequence
-  void settle(std::uint64_t sequence, ResponseOutcome outcome);
-  std::string queue_answer(ResponseOutcome&& answer);
+  void settle(std::uint64_t sequence, ResponseOutcome&& outcome);
+  void settle_first(ResponseOutcome&& outcome);
+  std::string queue_answer(ResponseOutcome& answer);
   void pause_requests(std::chrono::milliseconds time);
   bool flush();
   void fetch_cold_slice();

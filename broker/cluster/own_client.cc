@@ -94,7 +94,7 @@ std::string OwnClient::listener() const {
   return inter_broker_name_;
 }
 
-void OwnClient::complete(std::uint64_t id, network::ResponseOutcome outcome) {
+void OwnClient::complete(std::uint64_t id, network::ResponseOutcome&& outcome) {
   ReleasableLock lock(mutex_);
   const auto found = waiting_.extract(id);
   lock.unlock();

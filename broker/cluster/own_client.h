@@ -45,7 +45,7 @@ class OwnClient final : public client::Sender,
   void send_here(std::unique_ptr<client::Call> call);
   void dispatch(std::uint64_t id, std::shared_ptr<dispatch::ClientConnection> asker, Buffer frame);
   std::string listener() const;
-  void complete(std::uint64_t id, network::ResponseOutcome outcome) override;
+  void complete(std::uint64_t id, network::ResponseOutcome&& outcome) override;
 
   const std::shared_ptr<network::EventLoop> loop_;
   const MetadataCache& metadata_;

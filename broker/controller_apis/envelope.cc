@@ -64,7 +64,7 @@ class InnerResponse final : public network::ResponseSink {
         version_(load_be<std::int16_t>(request.data() + 2)),
         reply_(std::move(reply)) {}
 
-  void complete(std::uint64_t, network::ResponseOutcome outcome) override {
+  void complete(std::uint64_t, network::ResponseOutcome&& outcome) override {
     protocol::EnvelopeResponse response;
     if (outcome.kind == network::ResponseOutcome::Kind::kSend) {
       response.response_data = outcome.payload.to_buffer();

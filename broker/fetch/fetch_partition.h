@@ -12,6 +12,8 @@
 
 namespace barnabas::broker {
 
+class Partition;
+
 // The topic of a fetch: identified by id from version 13 on, by name before; the other field can be empty.
 // Immutable and shared by all partitions of the topic in a request, so that a long name is stored only once.
 class FetchTopic {
@@ -57,6 +59,7 @@ struct FetchPartition {
   std::int32_t last_fetched_epoch = -1;                      // -1: no truncation detection (KIP-595)
   std::int64_t log_start_offset = -1;                        // of a follower
   protocol::ErrorCode refusal = protocol::ErrorCode::kNone;  // why the client may not read it
+  std::shared_ptr<Partition> replica = {};  // spares its look-up unless it is retired; a session stores none
 };
 
 }  // namespace barnabas::broker

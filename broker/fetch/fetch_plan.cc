@@ -1,6 +1,7 @@
 #include "broker/fetch/fetch_plan.h"
 
 #include <algorithm>
+#include <bit>
 #include <limits>
 #include <numeric>
 
@@ -43,21 +44,17 @@ void join_repeated(std::vector<FetchPartition>& partitions) {
   partitions.resize(kept);
 }
 
-// `share` may replace a topic by an equal one.
-template <class Share = std::identity>
-std::vector<FetchPartition> requested_partitions(const FetchRequest& request, const Share& share = {}) {
+FetchPartition requested(const FetchTopic& topic, const FetchRequest::FetchPartition& wanted) {
+  return {{topic, wanted.partition},   wanted.fetch_offset,       wanted.partition_max_bytes,
+          wanted.current_leader_epoch, wanted.last_fetched_epoch, wanted.log_start_offset};
+}
+
+std::vector<FetchPartition> requested_partitions(const FetchRequest& request) {
   std::vector<FetchPartition> partitions;
   if (!request.topics.empty()) partitions.reserve(request.topics.front().partitions.size());
   for (const auto& topic : request.topics) {
-    const FetchTopic named = share(FetchTopic(topic.topic_id, topic.topic));
-    for (const auto& wanted : topic.partitions) {
-      partitions.push_back({{named, wanted.partition},
-                            wanted.fetch_offset,
-                            wanted.partition_max_bytes,
-                            wanted.current_leader_epoch,
-                            wanted.last_fetched_epoch,
-                            wanted.log_start_offset});
-    }
+    const FetchTopic named(topic.topic_id, topic.topic);
+    for (const auto& wanted : topic.partitions) partitions.push_back(requested(named, wanted));
   }
   join_repeated(partitions);
   return partitions;
@@ -76,11 +73,11 @@ bool put_all(FetchSession& session, std::vector<FetchPartition> partitions) REQU
 
 // Returns false if the session cannot store all partitions.
 bool apply_changes(FetchSession& session, const FetchRequest& request) REQUIRES(session.mutex) {
-  const auto known = [&](FetchTopic topic) {
-    session.mutex.assume_locked();  // by the caller
-    return session.known(std::move(topic));
-  };
-  if (!put_all(session, requested_partitions(request, known))) return false;
+  for (const auto& topic : request.topics) {
+    const FetchTopic named = session.known(topic.topic_id, topic.topic);
+    for (const auto& wanted : topic.partitions)
+      if (!session.put(requested(named, wanted))) return false;
+  }
   for (const auto& topic : request.forgotten_topics_data) {
     const FetchTopic named(topic.topic_id, topic.topic);
     for (const std::int32_t partition : topic.partitions) session.remove({named, partition});
@@ -147,8 +144,9 @@ void FetchPlan::take_due(FetchSession& session) {
   partitions_.clear();
   taken_.clear();
   const FetchSession::Entries& due = session.due();
-  partitions_.reserve(due.size());
-  taken_.reserve(due.size());
+  // A later call usually finds more.
+  partitions_.reserve(std::bit_ceil(due.size() + 4));
+  taken_.reserve(partitions_.capacity());
   for (const auto& entry : due) {
     partitions_.push_back(entry->partition);
     taken_.push_back({entry, entry->changes});
@@ -172,7 +170,8 @@ void FetchPlan::set_refusals() {
 void FetchPlan::watch(const PartitionManager& manager, bool is_follower) {
   if (!session_) return;
   const MutexLock lock(session_->mutex);
-  for (const Taken& one : taken_) session_->watch(one.entry, manager, is_follower);
+  for (std::size_t at = 0; at < taken_.size(); ++at)
+    partitions_[at].replica = session_->watch(taken_[at].entry, manager, is_follower);
 }
 
 bool FetchPlan::wait(const std::shared_ptr<DataWatcher>& fetch) {

@@ -41,9 +41,8 @@ bool has_only_empty_batches(const Payload& records) {
     if (piece.size() % kHeader != 0) return false;
     for (std::size_t at = 0; at < piece.size(); at += buffer.size()) {
       const std::size_t size = std::min(buffer.size(), piece.size() - at);
-      if (piece.is_file() &&
-          ::pread(piece.file.fd, buffer.data(), size, piece.file.position + static_cast<off_t>(at)) !=
-              static_cast<ssize_t>(size))
+      if (piece.is_file() && ::pread(piece.fd, buffer.data(), size,
+                                     piece.position + static_cast<off_t>(at)) != static_cast<ssize_t>(size))
         return false;
       const ByteView bytes = piece.is_file() ? ByteView(buffer) : piece.bytes.view.subspan(at);
       for (std::size_t header = 0; header < size; header += kHeader)
@@ -84,15 +83,16 @@ void read_one(FetchedPartition& fetched, const FetchPartition& wanted, const Fet
   if (error != ErrorCode::kNone) return fail(fetched, error);
   if (limits.selector != nullptr && !fetched.diverging && partition.is_leader())
     fetched.preferred_replica = limits.selector->choose(partition, limits.rack, wanted.fetch_offset);
-  const bool is_skipped = !max_bytes && wanted.fetch_offset >= log.log_start_offset() &&
-                          wanted.fetch_offset <= log.log_end_offset();
-  if (is_skipped || fetched.diverging || fetched.preferred_replica || is_held_back(fetched, limits)) {
-    fetched.read.next_offset = wanted.fetch_offset;
-    fetched.read.log_start_offset = log.log_start_offset();
-    fetched.read.high_watermark = log.high_watermark();
-    fetched.read.last_stable_offset = log.last_stable_offset();
-    return;
-  }
+  fetched.read.next_offset = wanted.fetch_offset;
+  fetched.read.log_start_offset = log.log_start_offset();
+  fetched.read.high_watermark = log.high_watermark();
+  fetched.read.last_stable_offset = log.last_stable_offset();
+  const std::int64_t end = log.log_end_offset();
+  // Half of all reads only find that the reader has everything.
+  const bool is_skipped = max_bytes
+                              ? wanted.fetch_offset == end && !log.is_offline()
+                              : wanted.fetch_offset >= log.log_start_offset() && wanted.fetch_offset <= end;
+  if (is_skipped || fetched.diverging || fetched.preferred_replica || is_held_back(fetched, limits)) return;
   const std::int64_t most = max_bytes.value_or(0);
   auto read = read_records(log, wanted.fetch_offset, most, min_one_batch, limits.bound);
   if (!read) {
@@ -155,8 +155,9 @@ FetchPass read_from(std::size_t start, const PartitionManager& manager,
       pass.has_news = true;
       continue;
     }
-    auto found = limits.by_topic_id ? manager.find(want.key.topic.id(), want.key.partition)
-                                    : manager.find(want.key.topic.name(), want.key.partition);
+    auto found = is_current(want.replica) ? want.replica
+                 : limits.by_topic_id     ? manager.find(want.key.topic.id(), want.key.partition)
+                                          : manager.find(want.key.topic.name(), want.key.partition);
     if (!found) {
       fail(fetched, found.error());
       pass.has_news = true;
@@ -198,6 +199,10 @@ FetchPass read_from(std::size_t start, const PartitionManager& manager,
 }
 
 }  // namespace
+
+bool is_current(const std::shared_ptr<Partition>& replica) {
+  return replica && !replica->is_retired();
+}
 
 PartitionManager::PartitionResult find_partition(const PartitionManager& manager, const FetchKey& key) {
   return key.topic.id().is_zero() ? manager.find(key.topic.name(), key.partition)

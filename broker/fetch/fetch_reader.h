@@ -63,6 +63,7 @@ struct FetchPass {
   bool lacks_files = false;  // FetchLimits::files cut the read short
 };
 
+bool is_current(const std::shared_ptr<Partition>& replica);
 PartitionManager::PartitionResult find_partition(const PartitionManager& manager, const FetchKey& key);
 // Compares the epoch and offset of the client's last fetch with the epochs of the log (KIP-595). If they
 // diverge, the response contains the diverging epoch instead of records. Sets `error` if the epoch or the

@@ -16,7 +16,7 @@ void FetchSession::Entry::data_changed(WatchList& list) {
   {
     const MutexLock lock(owner->mutex);
     if (is_removed) return;
-    owner->make_due(shared_from_this());
+    owner->make_due(*this);
     // A follower gets a new high watermark with its next response, but that ends no wait.
     if (&list == for_watermark) {
       for_watermark = nullptr;
@@ -42,7 +42,7 @@ FetchSession::~FetchSession() {
   room_->give_back(by_key.size());
 }
 
-bool FetchSession::put(FetchPartition partition) {
+bool FetchSession::put(FetchPartition&& partition) {
   auto found = by_key.find(partition.key);
   if (found == by_key.end()) {
     if (partition.key.topic.name().size() > controller::kMaxTopicNameLength || !room_->take()) return false;
@@ -53,7 +53,7 @@ bool FetchSession::put(FetchPartition partition) {
     partition.key = std::move(found->second->partition.key);  // so that the name is not stored twice
   }
   found->second->partition = std::move(partition);
-  make_due(found->second);
+  make_due(*found->second);
   return true;
 }
 
@@ -69,13 +69,16 @@ void FetchSession::remove(const FetchKey& key) {
   room_->give_back(1);
 }
 
-void FetchSession::make_due(const std::shared_ptr<Entry>& entry) {
-  ++entry->changes;
-  entry->is_due = true;
-  if (!std::exchange(entry->is_listed, true)) due_.push_back(entry);
+void FetchSession::make_due(Entry& entry) {
+  ++entry.changes;
+  entry.is_due = true;
+  if (!std::exchange(entry.is_listed, true)) due_.push_back(entry.shared_from_this());
 }
 
-FetchTopic FetchSession::known(FetchTopic topic) const {
+FetchTopic FetchSession::known(const Uuid& id, const std::string& name) const {
+  if (!by_key.empty())
+    if (const FetchTopic& any = by_key.begin()->first.topic; any.id() == id && any.name() == name) return any;
+  FetchTopic topic(id, name);
   const auto first = by_key.lower_bound({topic, std::numeric_limits<std::int32_t>::min()});
   if (first != by_key.end() && first->first.topic == topic) return first->first.topic;
   return topic;
@@ -83,7 +86,7 @@ FetchTopic FetchSession::known(FetchTopic topic) const {
 
 void FetchSession::set_viewer(const Viewer& viewer) {
   if (std::exchange(viewer_, viewer) == viewer) return;
-  for (const auto& [key, entry] : by_key) make_due(entry);
+  for (const auto& [key, entry] : by_key) make_due(*entry);
 }
 
 const FetchSession::Entries& FetchSession::due() {
@@ -96,16 +99,15 @@ const FetchSession::Entries& FetchSession::due() {
   return due_;
 }
 
-void FetchSession::watch(const std::shared_ptr<Entry>& entry, const PartitionManager& manager,
-                         bool is_follower) {
-  if (entry->is_removed ||
-      (entry->for_records != nullptr && (entry->for_watermark != nullptr) == is_follower))
-    return;
+std::shared_ptr<Partition> FetchSession::watch(const std::shared_ptr<Entry>& entry,
+                                               const PartitionManager& manager, bool is_follower) {
+  if (entry->is_removed) return nullptr;
   std::shared_ptr<Partition> replica = entry->watched.lock();
+  if (entry->for_records != nullptr && (entry->for_watermark != nullptr) == is_follower) return replica;
   if (!replica || replica->is_retired() || entry->is_of_follower != is_follower) {
     entry->stop_watching();
     auto found = find_partition(manager, entry->partition.key);
-    if (!found) return;
+    if (!found) return nullptr;
     entry->watched = replica = std::move(*found);
     entry->is_of_follower = is_follower;
   }
@@ -114,6 +116,7 @@ void FetchSession::watch(const std::shared_ptr<Entry>& entry, const PartitionMan
   };
   join(entry->for_records, is_follower ? replica->followers() : replica->watchers());
   if (is_follower) join(entry->for_watermark, replica->watchers());
+  return replica;
 }
 
 void FetchSession::rest(Entry& entry, std::uint64_t changes) {

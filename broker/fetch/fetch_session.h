@@ -102,23 +102,24 @@ class FetchSession : public std::enable_shared_from_this<FetchSession> {
   std::uint64_t wakes GUARDED_BY(mutex) = 0;             // how often there were some
 
   // Returns false and stores nothing if the partition limit is reached or the topic name is too long.
-  bool put(FetchPartition partition) REQUIRES(mutex);
+  bool put(FetchPartition&& partition) REQUIRES(mutex);
   void remove(const FetchKey& key) REQUIRES(mutex);
   // Called for partitions that returned records, so that the other partitions are served first next time.
   void move_to_back(Entry& entry) REQUIRES(mutex) { entry.turn = ++turns_; }
-  // The session's own copy of an equal topic, if it has one. Comparisons with it are quicker.
-  FetchTopic known(FetchTopic topic) const REQUIRES(mutex);
+  // The session's own object for the topic if it has one, because comparisons with that are quicker.
+  FetchTopic known(const Uuid& id, const std::string& name) const REQUIRES(mutex);
   void set_viewer(const Viewer& viewer) REQUIRES(mutex);
   // In the order in which they are served.
   const Entries& due() REQUIRES(mutex);
   // Makes the entry due at the next change of its partition, if that is here. Read it afterwards.
-  void watch(const std::shared_ptr<Entry>& entry, const PartitionManager& manager, bool is_follower)
-      REQUIRES(mutex);
+  // Returns that replica, or null.
+  std::shared_ptr<Partition> watch(const std::shared_ptr<Entry>& entry, const PartitionManager& manager,
+                                   bool is_follower) REQUIRES(mutex);
   // For an entry that had nothing to tell. No effect if it has changed since `changes` was taken.
   void rest(Entry& entry, std::uint64_t changes) REQUIRES(mutex);
 
  private:
-  void make_due(const std::shared_ptr<Entry>& entry) REQUIRES(mutex);
+  void make_due(Entry& entry) REQUIRES(mutex);
 
   const std::shared_ptr<FetchSessionRoom> room_;
   Entries due_ GUARDED_BY(mutex);  // and those that have come to rest or were removed since due()

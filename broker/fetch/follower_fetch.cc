@@ -15,7 +15,7 @@ const Logger follower_fetch_logger("kafka.server.ReplicaManager");
 void note_follower(const PartitionManager& manager, const std::vector<FetchPartition>& wanted,
                    const Follower& follower, const ProposeReplicas& propose) {
   for (const FetchPartition& want : wanted) {
-    const auto found = find_partition(manager, want.key);
+    const auto found = is_current(want.replica) ? want.replica : find_partition(manager, want.key);
     if (!found || (*found)->check_leader(want.current_leader_epoch) != ErrorCode::kNone) continue;
     const storage::Log& log = (*found)->log();
     ErrorCode error = ErrorCode::kNone;

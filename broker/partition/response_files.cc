@@ -68,7 +68,7 @@ bool ResponseRoom::hold(Payload& records) {
       held.append(piece.bytes);
       continue;
     }
-    const FileSlice& slice = piece.file;
+    const FileSlice slice = piece.file();
     if (!count(slice.fd)) return false;
     held.append(FileSlice{std::make_shared<ResponseFiles::Lease>(files_, slice), slice.fd, slice.position,
                           slice.length});
@@ -79,7 +79,7 @@ bool ResponseRoom::hold(Payload& records) {
 
 bool ResponseRoom::copy(Payload& records) {
   const auto is_cold = [](const Payload::Piece& piece) {
-    return piece.is_file() && !network::in_page_cache(piece.file.fd, piece.file.position, piece.size());
+    return piece.is_file() && !network::in_page_cache(piece.fd, piece.position, piece.size());
   };
   auto* const cached = storage::CachedReadsOnly::current();
   if (cached != nullptr && std::ranges::any_of(records.pieces(), is_cold)) {

@@ -36,6 +36,10 @@ void Watermark::stop_leading() {
 
 bool Watermark::lift() {
   const MutexLock lock(mutex_);
+  return lift_at(replicated_ ? now_ms() : 0);
+}
+
+bool Watermark::lift_at(std::int64_t time_ms) {
   if (!leads_) return false;
   const std::int64_t before = log_->high_watermark();
   if (!replicated_) {
@@ -46,7 +50,7 @@ bool Watermark::lift() {
   replicas_.note_end(end);
   if (!awaits_check_ && (before < end || !replicas_.is_level(end))) ask_for_check();
   const std::int64_t committed = replicas_.committed(
-      own_end(), log_->log_end_offset(), min_in_sync_, now_ms(),
+      own_end(), log_->log_end_offset(), min_in_sync_, time_ms,
       [this](std::int32_t broker, std::int64_t broker_epoch) { return may_join(broker, broker_epoch); });
   ASSERT(committed <= log_->log_end_offset());
   is_confirmed_ = is_confirmed_ || (committed >= before && replicas_.has_enough_complete(min_in_sync_));
@@ -116,18 +120,22 @@ std::int64_t Watermark::low_watermark() const {
 std::optional<controller::AlterPartition> Watermark::fetched(const FollowerFetch& fetch,
                                                              const SessionTime& session) {
   std::optional<controller::AlterPartition> proposal;
+  bool has_risen = false;
   {
     const MutexLock lock(mutex_);
-    if (!leads_ || !replicas_.fetched(fetch, log_->log_end_offset(), now_ms(), session)) return std::nullopt;
+    const std::int64_t time_ms = now_ms();
+    if (!leads_ || !replicas_.fetched(fetch, log_->log_end_offset(), time_ms, session)) return std::nullopt;
     if (replicas_.is_stuck(fetch.broker)) log_->suspect(fetch.offset);
     // As the next leader, a follower that has missed a deletion would serve the deleted records.
     if (!fetch.is_full && (fetch.log_start_offset < 0 || fetch.log_start_offset >= log_->log_start_offset()))
       proposal = replicas_.add(
-          fetch.broker, log_->high_watermark(), now_ms(),
+          fetch.broker, log_->high_watermark(), time_ms,
           [this](std::int32_t broker, std::int64_t broker_epoch) { return may_join(broker, broker_epoch); });
+    has_risen = lift_at(time_ms);
   }
-  advance();
-  deletions_.reach(low_watermark());
+  if (has_risen) settle();
+  // The mutex orders this look and that of when_deleted().
+  if (!deletions_.empty()) deletions_.reach(low_watermark());
   return proposal;
 }
 

@@ -103,6 +103,7 @@ class Watermark {
  private:
   std::int64_t now_ms() const { return rules_ == nullptr ? 0 : rules_->clock.monotonic_ms(); }
   std::int64_t deadline(std::int64_t timeout_ms) const;
+  bool lift_at(std::int64_t time_ms) REQUIRES(mutex_);
   void ask_for_check() REQUIRES(mutex_);
   std::int64_t own_end() const {
     const std::int64_t end = log_->log_end_offset();

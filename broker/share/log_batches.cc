@@ -26,15 +26,15 @@ std::size_t copy_out(const Payload& records, std::size_t from, std::span<std::ui
     }
     const std::size_t count = std::min(piece.size() - from, to.size() - done);
     if (piece.is_file()) {
-      const std::int64_t position = piece.file.position + static_cast<std::int64_t>(from);
+      const std::int64_t position = piece.position + static_cast<std::int64_t>(from);
       auto* const cached = storage::CachedReadsOnly::current();
-      if (cached != nullptr && !network::in_page_cache(piece.file.fd, position, count)) {
+      if (cached != nullptr && !network::in_page_cache(piece.fd, position, count)) {
         cached->miss();
         return done;
       }
       ssize_t got = 0;
       do {
-        got = ::pread(piece.file.fd, to.data() + done, count, position);
+        got = ::pread(piece.fd, to.data() + done, count, position);
       } while (got < 0 && errno == EINTR);
       if (got <= 0) return done;
       done += static_cast<std::size_t>(got);
@@ -90,7 +90,7 @@ Payload slice(const Payload& records, std::size_t from, std::size_t count) {
     }
     const std::size_t taken = std::min(piece.size() - from, count);
     if (piece.is_file()) {
-      FileSlice file = piece.file;
+      FileSlice file = piece.file();
       file.position += static_cast<std::int64_t>(from);
       file.length = static_cast<std::int64_t>(taken);
       out.append(std::move(file));

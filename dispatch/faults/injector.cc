@@ -109,7 +109,7 @@ class FaultyResponse final : public network::ResponseSink {
         fault_(std::move(fault)),
         refused_(std::move(refused)) {}
 
-  void complete(std::uint64_t, network::ResponseOutcome outcome) override {
+  void complete(std::uint64_t, network::ResponseOutcome&& outcome) override {
     using Kind = network::ResponseOutcome::Kind;
     const auto pause = std::max(outcome.pause, fault_.throttle);
     if (outcome.kind == Kind::kClose) return slot_.close(std::move(outcome.reason));

@@ -18,7 +18,7 @@ bool is_slow_since(TimedFileSystem::Time began) {
 class TimedFileSystem::Call {
  public:
   explicit Call(TimedFileSystem& owner) : owner_(owner) {
-    const std::size_t first = std::hash<std::thread::id>()(std::this_thread::get_id());
+    thread_local const std::size_t first = std::hash<std::thread::id>()(std::this_thread::get_id());
     for (std::size_t i = 0; i < owner.slots_.size() && slot_ == nullptr; ++i) {
       Slot& slot = owner.slots_[(first + i) % owner.slots_.size()];
       Time unused = Time::max();

@@ -144,7 +144,6 @@ std::optional<Payload> Reader::records(bool compact, bool nullable) {
     if (!nullable) fail("a required records field is null");
     return std::nullopt;
   }
-  if (!charge(sizeof(Payload::Piece))) return std::nullopt;
   return Payload(SharedBytes{owner_, *found});
 }
 

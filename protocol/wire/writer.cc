@@ -30,27 +30,27 @@ Unsigned zigzag(Signed value) {
 }  // namespace
 
 Writer::Writer(std::size_t expected_size)
-    : buffer_(std::make_unique_for_overwrite<std::uint8_t[]>(expected_size)), capacity_(expected_size) {}
+    : buffer_(std::make_shared_for_overwrite<std::uint8_t[]>(expected_size)), capacity_(expected_size) {}
 
 void Writer::grow(std::size_t count) {
   const std::size_t larger = std::max(capacity_ * 2, size_ + count);
-  auto buffer = std::make_unique_for_overwrite<std::uint8_t[]>(larger);
+  auto buffer = std::make_shared_for_overwrite<std::uint8_t[]>(larger);
   if (size_ != 0) std::memcpy(buffer.get(), buffer_.get(), size_);
   buffer_ = std::move(buffer);
   capacity_ = larger;
 }
 
 Payload Writer::finish() {
-  std::shared_ptr<const std::uint8_t[]> owner(std::move(buffer_));
-  const ByteView all(owner.get(), size_);
+  const ByteView all(buffer_.get(), size_);
   Payload payload;
+  if (!splices_.empty()) payload.reserve(2 * splices_.size() + 1);
   std::size_t from = 0;
   for (Splice& splice : splices_) {
-    payload.append(SharedBytes{owner, all.subspan(from, splice.at - from)});
+    payload.append(SharedBytes{buffer_, all.subspan(from, splice.at - from)});
     payload.append(std::move(splice.payload));
     from = splice.at;
   }
-  payload.append(SharedBytes{owner, all.subspan(from)});
+  payload.append(SharedBytes{std::move(buffer_), all.subspan(from)});
   splices_.clear();
   size_ = capacity_ = spliced_ = 0;
   return payload;
@@ -76,16 +76,9 @@ void Writer::float64(double value) {
 }
 
 void Writer::varint_bits(std::uint64_t bits) {
-  std::uint8_t digits[10];
-  raw({digits, put_varint(digits, bits)});
-}
-
-void Writer::unsigned_varint(std::uint32_t value) {
-  if (value < 0x80) [[likely]] {
-    *room(1) = static_cast<std::uint8_t>(value);
-    return;
-  }
-  varint_bits(value);
+  constexpr std::size_t kMaxBytes = 10;
+  const std::size_t used = put_varint(room(kMaxBytes), bits);
+  size_ -= kMaxBytes - used;
 }
 
 void Writer::varint(std::int32_t value) {
@@ -162,7 +155,8 @@ void Writer::records(const std::optional<Payload>& records, bool compact) {
     raw(records->contiguous());
     return;
   }
-  splices_.push_back({size_, *records});
+  if (splices_.empty()) splices_.reserve(8);
+  splices_.emplace_back(size_, *records);
   spliced_ += records->size();
 }
 

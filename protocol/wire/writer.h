@@ -18,7 +18,7 @@ namespace barnabas::protocol {
 
 class Writer {
  public:
-  explicit Writer(std::size_t expected_size = 256);
+  explicit Writer(std::size_t expected_size = 480);
 
   // Returns everything written, including records, in order. The writer is empty afterwards.
   Payload finish();
@@ -41,7 +41,10 @@ class Writer {
   void int64(std::int64_t value) { integer(value); }
   void float64(double value);
   void uuid(const Uuid& value) { raw(value.bytes); }
-  void unsigned_varint(std::uint32_t value);
+  void unsigned_varint(std::uint32_t value) {
+    if (value >= 0x80) return varint_bits(value);
+    *room(1) = static_cast<std::uint8_t>(value);
+  }
   void varint(std::int32_t value);
   void varlong(std::int64_t value);
   void raw(ByteView bytes);
@@ -61,6 +64,7 @@ class Writer {
 
  private:
   struct Splice {
+    Splice(std::size_t position, const Payload& records) : at(position), payload(records) {}
     std::size_t at;  // position in the buffer
     Payload payload;
   };
@@ -79,7 +83,7 @@ class Writer {
   void grow(std::size_t count);
   void varint_bits(std::uint64_t bits);
 
-  std::unique_ptr<std::uint8_t[]> buffer_;
+  std::shared_ptr<std::uint8_t[]> buffer_;
   std::size_t size_ = 0;
   std::size_t capacity_ = 0;
   std::size_t spliced_ = 0;  // bytes in splices_

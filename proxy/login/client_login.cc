@@ -29,7 +29,7 @@ bool ClientLogin::take(ByteView frame) {
   return true;
 }
 
-void ClientLogin::complete(std::uint64_t /*sequence*/, network::ResponseOutcome outcome) {
+void ClientLogin::complete(std::uint64_t /*sequence*/, network::ResponseOutcome&& outcome) {
   answered_ = true;
   if (outcome.kind == network::ResponseOutcome::Kind::kNothing) return;
   if (!outcome.reason.empty()) {

@@ -51,7 +51,7 @@ class ClientLogin final : public network::ResponseSink,
   // "User:ANONYMOUS" before the login.
   const std::string& principal() const { return client_.principal; }
 
-  void complete(std::uint64_t sequence, network::ResponseOutcome outcome) override;
+  void complete(std::uint64_t sequence, network::ResponseOutcome&& outcome) override;
 
  private:
   const network::ConnectionInfo& info() const override { return info_; }

@@ -96,6 +96,7 @@ std::shared_ptr<const LogConfig> Log::config() const {
 void Log::set_config(std::shared_ptr<const LogConfig> config) {
   const MutexLock lock(locks_.state());
   config_ = std::move(config);
+  has_new_config_ = true;
   if (!config_->is_tiered) tiering_.forget_copies();
 }
 
@@ -124,6 +125,7 @@ std::int64_t Log::set_high_watermark(std::int64_t offset) {
 }
 
 void Log::raise_high_watermark(std::int64_t offset) {
+  if (offset <= high_watermark()) return;
   const MutexLock state(locks_.state());
   offset = std::min(offset, log_end_offset());
   if (offset <= high_watermark()) return;
@@ -151,20 +153,18 @@ StorageResult<AppendInfo> Log::append_as_follower(std::span<const BatchView> bat
 StorageResult<AppendInfo> Log::append(std::span<const BatchView> batches,
                                       std::optional<std::int32_t> leader_epoch,
                                       const AppendOptions& options) {
-  const auto config = this->config();
-  auto info = write(batches, leader_epoch, options, *config);
+  auto info = write(batches, leader_epoch, options);
   if (!info || batches.empty()) return info;
   // A duplicate waits too, because the first copy may not be on disk yet. Without the writer mutex, other
   // appends continue and share the sync.
   if (options.flush ||
-      (options.waiting == Waiting::kAllowed && log_end_offset() - durable_end() >= config->flush_messages))
+      (options.waiting == Waiting::kAllowed && log_end_offset() - durable_end() >= config()->flush_messages))
     if (auto done = flusher_.flush_to(info->last_offset + 1); !done) return std::unexpected(done.error());
   return info;
 }
 
 StorageResult<AppendInfo> Log::write(std::span<const BatchView> batches,
-                                     std::optional<std::int32_t> leader_epoch, const AppendOptions& options,
-                                     const LogConfig& config) {
+                                     std::optional<std::int32_t> leader_epoch, const AppendOptions& options) {
   if (!locks_.writer().try_lock_for(lock_time_of(options.waiting))) return would_wait(partition());
   const MutexLock writer(locks_.writer(), std::adopt_lock);
   if (auto done = folder_.check_open(); !done) return std::unexpected(done.error());
@@ -172,18 +172,22 @@ StorageResult<AppendInfo> Log::write(std::span<const BatchView> batches,
   if (batches.empty()) return info;
   if (!leader_epoch)
     if (auto done = check_given_offsets(batches); !done) return std::unexpected(done.error());
-  if (options.origin == AppendOrigin::kClient)
-    if (const auto duplicate = find_duplicate(batches)) return *duplicate;
-  if (auto done = check_producers(batches, leader_epoch.has_value(), options); !done) {
+  if (has_new_config_.load(std::memory_order_relaxed) && has_new_config_.exchange(false))
+    writer_config_ = this->config();
+  const LogConfig& config = *writer_config_;
+  std::optional<AppendInfo> duplicate;
+  if (auto done = check_producers(batches, leader_epoch.has_value(), options, duplicate); !done) {
     if (options.origin != AppendOrigin::kClient || done.error().code != StorageErrorCode::kOutOfOrderSequence)
       return std::unexpected(done.error());
     // After a restart, an out-of-order batch may be a duplicate that the producer snapshot does not contain.
     const auto recalled = producers_.recall(segment_list_.for_writer());
     if (!recalled) return folder_.io_failure(recalled.error());
     // The cleaner may just have recalled the batches, too.
-    if (const auto duplicate = find_duplicate(batches)) return *duplicate;
-    return std::unexpected(done.error());
+    const MutexLock state(locks_.state());
+    duplicate = find_duplicate(batches);
+    if (!duplicate) return std::unexpected(done.error());
   }
+  if (duplicate) return *duplicate;
   const std::int64_t bytes = bytes_of(batches);
   // A follower takes what its leader has, also after segment.bytes was lowered.
   if (const auto limit = config.segment_bytes; leader_epoch && bytes > limit)
@@ -235,7 +239,6 @@ StorageResult<void> Log::check_given_offsets(std::span<const BatchView> batches)
 }
 
 std::optional<AppendInfo> Log::find_duplicate(std::span<const BatchView> batches) const {
-  const MutexLock state(locks_.state());
   for (const BatchView& batch : batches)
     if (const ProducerBatch* known = producers_.state().find_duplicate(batch))
       return AppendInfo{.first_offset = known->first_offset(),
@@ -248,11 +251,14 @@ std::optional<AppendInfo> Log::find_duplicate(std::span<const BatchView> batches
 }
 
 StorageResult<void> Log::check_producers(std::span<const BatchView> batches, bool assign_offsets,
-                                         const AppendOptions& options) {
+                                         const AppendOptions& options, std::optional<AppendInfo>& duplicate) {
   changes_.clear();
-  if (options.origin == AppendOrigin::kRaftLeader) return {};
+  if (options.origin == AppendOrigin::kRaftLeader ||
+      std::ranges::none_of(batches, &BatchView::has_producer_id))
+    return {};
   const ProducerCheck how{options.origin, options.guard, options.transaction_version};
   const MutexLock state(locks_.state());
+  if (options.origin == AppendOrigin::kClient && (duplicate = find_duplicate(batches))) return {};
   std::int64_t next = log_end_offset();
   for (const BatchView& batch : batches) {
     const std::int64_t base_offset = assign_offsets ? next : batch.base_offset();
@@ -269,8 +275,9 @@ IoResult<bool> Log::must_roll(const Segment& active, std::int64_t bytes, const A
   const std::int64_t size = active.size();
   if (size + bytes > config.segment_bytes && size > 0) return true;
   if (overflows(active, bytes, info)) return true;
+  const Segment::Fill fill = active.fill(config.segment_index_bytes);
   if (size > 0) {
-    const auto first = active.first_batch_timestamp();
+    const auto first = fill.first_timestamp ? *fill.first_timestamp : active.first_batch_timestamp();
     // A damaged first batch must not prevent the start of the next segment.
     if (!first && first.error().code == EBADMSG) return true;
     if (!first) return std::unexpected(first.error());
@@ -281,7 +288,7 @@ IoResult<bool> Log::must_roll(const Segment& active, std::int64_t bytes, const A
                                        std::min(config.segment_jitter_ms, config.longest_segment_ms()));
     if (waited > config.longest_segment_ms() - jitter) return true;
   }
-  return active.index_full(config.segment_index_bytes);
+  return fill.is_index_full;
 }
 
 StorageResult<void> Log::make_room(std::int64_t bytes, const AppendInfo& info, const LogConfig& config,
@@ -428,6 +435,10 @@ void Log::add_to_journal(std::span<const BatchView> batches, std::optional<std::
 }
 
 IoResult<void> Log::note_transactions(Segment& active) {
+  {
+    const MutexLock state(locks_.state());
+    producers_.state().apply(changes_);
+  }
   for (const CompletedTransaction& transaction : changes_.completed) {
     if (transaction.aborted) {
       AbortedEntry entry{transaction.producer_id, transaction.first_offset, transaction.last_offset, -1};
@@ -460,12 +471,11 @@ StorageResult<void> Log::publish_append(std::span<const BatchView> batches,
     position += size;
     next = last + 1;
   }
-  {
-    const MutexLock state(locks_.state());
-    producers_.state().apply(changes_);
-  }
-  if (auto done = note_transactions(active); !done) return folder_.fatal_failure(done.error());
+  const bool ends_transactions = !changes_.completed.empty();
+  if (ends_transactions)
+    if (auto done = note_transactions(active); !done) return folder_.fatal_failure(done.error());
   const MutexLock state(locks_.state());
+  if (!ends_transactions) producers_.state().apply(changes_);
   producers_.state().set_end_offset(next);
   if (leader_epoch)
     leader_epochs_.assign(*leader_epoch, info.first_offset);
@@ -662,7 +672,7 @@ bool Log::read_recent(const ReadPlan& plan, std::int64_t max_bytes, ReadResult& 
   if (!environment().recent) return false;
   auto found = environment().recent->read(plan.newest, plan.offset, plan.bound, max_bytes);
   if (!found) return false;
-  result.records.append(SharedBytes::own(std::move(found->bytes)));
+  result.records.append(std::move(found->bytes));
   result.next_offset = found->next_offset;
   segment_list_.remember_position(*plan.segment, plan.forgotten, found->next_offset, found->next_position);
   return true;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -156,14 +157,16 @@ class Log {
   StorageResult<AppendInfo> append(std::span<const records::BatchView> batches,
                                    std::optional<std::int32_t> leader_epoch, const AppendOptions& options);
   StorageResult<AppendInfo> write(std::span<const records::BatchView> batches,
-                                  std::optional<std::int32_t> leader_epoch, const AppendOptions& options,
-                                  const LogConfig& config);
+                                  std::optional<std::int32_t> leader_epoch, const AppendOptions& options);
   AppendInfo describe(std::span<const records::BatchView> batches, bool assign_offsets,
                       const AppendOptions& options) const;
   StorageResult<void> check_given_offsets(std::span<const records::BatchView> batches) const;
-  std::optional<AppendInfo> find_duplicate(std::span<const records::BatchView> batches) const;
+  std::optional<AppendInfo> find_duplicate(std::span<const records::BatchView> batches) const
+      REQUIRES(log_state);
+  // Sets `duplicate` instead if a client repeats a batch.
   StorageResult<void> check_producers(std::span<const records::BatchView> batches, bool assign_offsets,
-                                      const AppendOptions& options) REQUIRES(log_writer);
+                                      const AppendOptions& options, std::optional<AppendInfo>& duplicate)
+      REQUIRES(log_writer);
   IoResult<bool> must_roll(const Segment& active, std::int64_t bytes, const AppendInfo& info,
                            const LogConfig& config) const;
   StorageResult<void> make_room(std::int64_t bytes, const AppendInfo& info, const LogConfig& config,
@@ -191,6 +194,9 @@ class Log {
 
   LogLocks locks_;
   std::shared_ptr<const LogConfig> config_ GUARDED_BY(log_state);
+  // A copy, so that an append needs no other lock for it.
+  std::shared_ptr<const LogConfig> writer_config_ GUARDED_BY(log_writer);
+  std::atomic<bool> has_new_config_{true};
   LogOffsets offsets_;
   LogFolder folder_;
   SegmentList segment_list_{locks_, folder_};

@@ -2,18 +2,14 @@
 
 namespace barnabas::storage {
 
-std::int32_t LogEpochs::latest() const {
-  const MutexLock state(locks_.state());
-  const auto latest = epochs_.latest();
-  return latest ? latest->epoch : -1;
-}
-
 std::optional<std::int32_t> LogEpochs::epoch_of(std::int64_t offset) const {
   const MutexLock state(locks_.state());
   return epochs_.epoch_of(offset);
 }
 
 EpochEndOffset LogEpochs::end_offset_for(std::int32_t epoch) const {
+  // The end is read first, so that it includes no records of a later epoch.
+  if (const std::int64_t end = offsets_.log_end(); epoch >= 0 && epoch == latest()) return {epoch, end};
   const MutexLock state(locks_.state());
   return epochs_.end_offset_for(epoch, offsets_.log_end());
 }

@@ -1,6 +1,7 @@
 // The leader epochs of a log, and their file leader-epoch-checkpoint.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -17,33 +18,46 @@ class LogEpochs {
   LogEpochs(const LogLocks& locks, LogFolder& folder, const LogOffsets& offsets)
       : locks_(locks), folder_(folder), offsets_(offsets) {}
 
-  std::int32_t latest() const;  // -1 if none
+  std::int32_t latest() const { return latest_; }  // -1 if none
   std::optional<std::int32_t> epoch_of(std::int64_t offset) const;
   EpochEndOffset end_offset_for(std::int32_t epoch) const;
   std::vector<EpochEntry> entries() const;
   const LeaderEpochCache& cache() const REQUIRES(log_state) { return epochs_; }
 
   // Takes the epochs that the file has.
-  void assume(LeaderEpochCache stored) REQUIRES(log_state) { epochs_ = std::move(stored); }
+  void assume(LeaderEpochCache stored) REQUIRES(log_state) {
+    epochs_ = std::move(stored);
+    note_latest();
+  }
   void replace(LeaderEpochCache epochs) REQUIRES(log_state) {
     epochs_ = std::move(epochs);
-    dirty_ = true;
+    note_change(true);
   }
   void assign(std::int32_t epoch, std::int64_t at) REQUIRES(log_state) {
-    dirty_ |= epochs_.assign(epoch, at);
+    note_change(epochs_.assign(epoch, at));
   }
-  void truncate_from_start(std::int64_t at) REQUIRES(log_state) { dirty_ |= epochs_.truncate_from_start(at); }
-  void truncate_from_end(std::int64_t at) REQUIRES(log_state) { dirty_ |= epochs_.truncate_from_end(at); }
+  void truncate_from_start(std::int64_t at) REQUIRES(log_state) {
+    note_change(epochs_.truncate_from_start(at));
+  }
+  void truncate_from_end(std::int64_t at) REQUIRES(log_state) { note_change(epochs_.truncate_from_end(at)); }
 
   bool is_dirty() const REQUIRES(log_state) { return dirty_; }
   void mark_dirty() REQUIRES(log_state) { dirty_ = true; }
   StorageResult<void> write(bool sync) REQUIRES(log_flusher);
 
  private:
+  void note_latest() REQUIRES(log_state) { latest_ = epochs_.latest().value_or(EpochEntry{-1, 0}).epoch; }
+  void note_change(bool is_changed) REQUIRES(log_state) {
+    if (!is_changed) return;
+    dirty_ = true;
+    note_latest();
+  }
+
   const LogLocks& locks_;
   LogFolder& folder_;
   const LogOffsets& offsets_;
   LeaderEpochCache epochs_ GUARDED_BY(log_state);
+  std::atomic<std::int32_t> latest_ = -1;
   bool dirty_ GUARDED_BY(log_state) = false;
 };
 

@@ -62,11 +62,11 @@ std::optional<RecentBatches::Found> RecentBatches::read(Link newest, std::int64_
     found.next_position = entry.place.position + static_cast<std::int64_t>(entry.size);
   }
   if (size == 0 || size > kMaxReadBytes) return std::nullopt;
-  found.bytes.reserve(size);
-  while (count-- > left) {
-    const std::uint8_t* batch = starts[count] + sizeof(Entry);
-    found.bytes.insert(found.bytes.end(), batch, batch + entry_of(count).size);
-  }
+  auto copy = std::make_shared_for_overwrite<std::uint8_t[]>(size);
+  found.bytes.view = {copy.get(), size};
+  for (std::uint8_t* into = copy.get(); count-- > left;)
+    into = std::copy_n(starts[count] + sizeof(Entry), entry_of(count).size, into);
+  found.bytes.owner = std::move(copy);
   return found;
 }
 

@@ -37,7 +37,7 @@ class RecentBatches {
     std::int64_t position = 0;  // in its segment
   };
   struct Found {
-    Buffer bytes;
+    SharedBytes bytes;
     std::int64_t next_offset = 0;
     std::int64_t next_position = 0;
   };

@@ -158,18 +158,19 @@ IoResult<void> Segment::replace_aborted(std::span<const AbortedEntry> entries) {
 }
 
 IoResult<void> Segment::prepare(bool ends_transactions) {
+  if (largest_known_ && !ends_transactions) return {};
   const MutexLock lock(files_.mutex());
   if (auto done = load_largest(); !done) return done;
   if (!ends_transactions) return {};
   return transactions_.load();
 }
 
-bool Segment::index_full(std::int64_t index_bytes) const {
+Segment::Fill Segment::fill(std::int64_t index_bytes) const {
   const MutexLock lock(files_.mutex());
   const auto times_max = index_bytes / static_cast<std::int64_t>(TimeEntry::kBytes);
   const auto offsets_max = index_bytes / static_cast<std::int64_t>(OffsetEntry::kBytes);
   // Reserves one slot of the time index for the entry that is added when the segment is closed.
-  return offsets_.size() >= offsets_max || times_.size() >= times_max - 1;
+  return {offsets_.size() >= offsets_max || times_.size() >= times_max - 1, first_timestamp_};
 }
 
 IoResult<void> Segment::store_indexes() {

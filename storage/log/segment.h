@@ -67,7 +67,11 @@ class Segment {
   IoResult<void> note_aborted(const AbortedEntry& entry);
   // Replaces all entries of the transaction index.
   IoResult<void> replace_aborted(std::span<const AbortedEntry> entries);
-  bool index_full(std::int64_t index_bytes) const;
+  struct Fill {
+    bool is_index_full = false;
+    std::optional<std::int64_t> first_timestamp;  // if first_batch_timestamp() needs no read
+  };
+  Fill fill(std::int64_t index_bytes) const;
   // Adds the last entry of the time index and writes the indexes to their files.
   IoResult<void> store_indexes();
   // Drops the indexes' content, for rebuilding.
@@ -169,7 +173,7 @@ class Segment {
   mutable TransactionIndex transactions_ GUARDED_BY(segment_mutex){files_};
   std::int64_t bytes_since_entry_ GUARDED_BY(segment_mutex) = 0;
   mutable TimestampMark largest_ GUARDED_BY(segment_mutex);
-  mutable bool largest_known_ GUARDED_BY(segment_mutex) = false;
+  mutable std::atomic<bool> largest_known_ = false;  // changed under the mutex
   mutable bool largest_verified_ GUARDED_BY(segment_mutex) = false;
   mutable std::optional<std::int64_t> first_timestamp_ GUARDED_BY(segment_mutex);
   std::optional<std::uint32_t> offsets_sum_ GUARDED_BY(segment_mutex);

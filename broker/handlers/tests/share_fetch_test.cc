@@ -27,7 +27,7 @@ constexpr std::int8_t kAccept = 1, kRelease = 2, kRenew = 4;
 // Like a socket's connection, it continues a waiting request only after the current work.
 class BusyConnection final : public network::ResponseSink {
  public:
-  void complete(std::uint64_t, network::ResponseOutcome end) override {
+  void complete(std::uint64_t, network::ResponseOutcome&& end) override {
     outcome.response = end.payload.to_buffer();
   }
   void resume(Task task) override { tasks.push_back(std::move(task)); }

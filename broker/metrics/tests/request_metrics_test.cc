@@ -15,7 +15,7 @@ using ::testing::Not;
 
 class Sink final : public network::ResponseSink {
  public:
-  void complete(std::uint64_t, network::ResponseOutcome) override {}
+  void complete(std::uint64_t, network::ResponseOutcome&&) override {}
 };
 
 network::ResponseSlot slot() {

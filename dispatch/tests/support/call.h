@@ -31,7 +31,7 @@ struct Outcome {
 class OutcomeSink final : public network::ResponseSink {
  public:
   explicit OutcomeSink(std::shared_ptr<Outcome> outcome) : outcome_(std::move(outcome)) {}
-  void complete(std::uint64_t, network::ResponseOutcome end) override {
+  void complete(std::uint64_t, network::ResponseOutcome&& end) override {
     using Kind = network::ResponseOutcome::Kind;
     outcome_->pause = end.pause;
     if (end.kind == Kind::kSend) outcome_->response = end.payload.to_buffer();
