@@ -25,7 +25,7 @@ class Counted(Barnabas):
                 f"--callgrind-out-file={self.folder}/counts", *super().command()]
 
     def take_counts(self) -> Counts:
-        """Returns what its I/O threads did since the last call. With PROFILES, that folder gets Callgrind's file."""
+        """Returns what its I/O threads did since the last call. The folder PROFILES gets a profile."""
         subprocess.run(["callgrind_control", "-d", str(self.process.pid)], check=False, capture_output=True)
         dump = max(self.folder.glob("counts.*"), key=lambda path: int(path.suffix[1:]), default=None)
         text = dump.read_text() if dump else ""

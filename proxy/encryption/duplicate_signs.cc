@@ -15,24 +15,29 @@ DuplicateSigns::Stream& DuplicateSigns::stream_of(const SoughtBatch& batch) {
   return stream;
 }
 
-Novelty DuplicateSigns::novelty_of(const SoughtBatch& records) const {
+bool DuplicateSigns::continues_append(const SoughtBatch& records, std::int64_t now_ms) const {
+  constexpr std::int64_t kMaxPauseMs = 5000;
   const Stream* const stream = find(records);
-  return stream != nullptr && stream->next_sequence == records.sequence ? stream->novelty : Novelty::kUnknown;
+  return stream != nullptr && stream->next_sequence == records.sequence &&
+         now_ms - stream->appended_ms < kMaxPauseMs;
 }
 
-void DuplicateSigns::note_answer(const SoughtBatch& records, Novelty novelty) {
-  if (novelty == Novelty::kUnknown && find(records) == nullptr) return;
+void DuplicateSigns::note_answer(const SoughtBatch& records, bool is_new, std::int64_t now_ms) {
+  if (!is_new && find(records) == nullptr) return;
   Stream& stream = stream_of(records);
-  stream.novelty = novelty;
-  stream.next_sequence = sequence_after(records.sequence, records.count);
+  stream.next_sequence = is_new ? sequence_after(records.sequence, records.count) : -1;
+  stream.appended_ms = now_ms;
 }
 
-std::optional<std::size_t> DuplicateSigns::failed_content(const SoughtBatch& batch) const {
+DuplicateSigns::Attempt DuplicateSigns::recall(const SoughtBatch& batch,
+                                               FunctionRef<std::optional<std::size_t>()> content) {
   const Stream* const stream = find(batch);
-  if (stream == nullptr || !stream->failure) return std::nullopt;
+  if (stream == nullptr || !stream->failure) return Attempt::kFirst;
   const std::int32_t index = sequence_distance(stream->failure->sequence, batch.sequence);
-  return index >= 0 && index < stream->failure->count ? std::optional(stream->failure->content)
-                                                      : std::nullopt;
+  if (index < 0 || index >= stream->failure->count) return Attempt::kFirst;
+  if (stream->failure->content && stream->failure->content == content()) return Attempt::kRetry;
+  stream_of(batch).failure->content.reset();
+  return Attempt::kReuse;
 }
 
 // The pieces of the first failure stay in the log, whatever is tried with their sequences or after them.

@@ -7,22 +7,23 @@
 #include <string>
 #include <tuple>
 
+#include "common/function_ref.h"
 #include "proxy/encryption/batch_search.h"
 
 namespace barnabas::proxy {
 
-// How the proxy knows that acknowledged records were new to the broker.
-enum class Novelty : std::uint8_t { kUnknown, kAssumed, kProven };
-
 // A lasting note of the connection.
 class DuplicateSigns {
  public:
-  // Records that continue a new append are new too, because the broker had no later sequences.
-  Novelty novelty_of(const SoughtBatch& records) const;
-  void note_answer(const SoughtBatch& records, Novelty novelty);
+  // Records that soon continue a new append are new too, because the broker had no later sequences. After a
+  // pause, the producer may have written to another leader.
+  bool continues_append(const SoughtBatch& records, std::int64_t now_ms) const;
+  void note_answer(const SoughtBatch& records, bool is_new, std::int64_t now_ms);
 
-  // The content of the failed batch whose pieces may have the first sequence of this one.
-  std::optional<std::size_t> failed_content(const SoughtBatch& batch) const;
+  enum class Attempt : std::uint8_t { kFirst, kRetry, kReuse };
+  // Compares the batch with a failed one whose pieces may have its first sequence. After a reuse, the pieces
+  // may be of either batch, so nothing counts as a retry.
+  Attempt recall(const SoughtBatch& batch, FunctionRef<std::optional<std::size_t>()> content);
   // `content` is a hash of the plain records.
   void note_failure(const SoughtBatch& batch, std::size_t content);
   void note_success(const SoughtBatch& batch);
@@ -30,12 +31,12 @@ class DuplicateSigns {
  private:
   struct Failure {
     std::int32_t sequence = 0, count = 0;
-    std::size_t content = 0;
+    std::optional<std::size_t> content;
   };
   struct Stream {
     std::int16_t epoch = -1;
-    Novelty novelty = Novelty::kUnknown;
-    std::int32_t next_sequence = -1;
+    std::int32_t next_sequence = -1;  // after a new append
+    std::int64_t appended_ms = 0;
     std::optional<Failure> failure = std::nullopt;
   };
 

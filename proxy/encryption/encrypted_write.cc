@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/clock.h"
 #include "common/logging.h"
 #include "common/once_a_second.h"
 #include "proxy/encryption/size_limits.h"
@@ -25,6 +26,12 @@ void warn_of_whole_batch(const SoughtBatch& batch, bool needs_rights) {
 
 bool may_pass(SearchFailure failure) {
   return failure == SearchFailure::kNoContact || failure == SearchFailure::kTemporary;
+}
+
+bool may_follow_append(ErrorCode code) {
+  return code == ErrorCode::kRequestTimedOut || code == ErrorCode::kNotEnoughReplicasAfterAppend ||
+         code == ErrorCode::kNotLeaderOrFollower || code == ErrorCode::kKafkaStorageError ||
+         code == ErrorCode::kNetworkException || code == ErrorCode::kUnknownServerError;
 }
 
 template <class Answer>
@@ -124,22 +131,21 @@ std::vector<EncryptedWrite::Answer*> EncryptedWrite::answers_in(protocol::Produc
 }
 
 // The same records in another transaction are no retry, so there only the log can tell.
-void EncryptedWrite::recall_failure(Batch& batch) const {
-  const std::optional<std::size_t> failed = signs().failed_content(batch.sought);
-  batch.is_retry = failed && !batch.sought.is_of_transaction && !batch.plain.empty() &&
-                   *failed == hash_of_content(records::BatchView(batch.plain));
-  batch.is_reuse = failed && !batch.is_retry;
+EncryptedWrite::Attempt EncryptedWrite::attempt_of(const Batch& batch) const {
+  return signs().recall(batch.sought, [&batch]() -> std::optional<std::size_t> {
+    if (batch.sought.is_of_transaction || batch.plain.empty()) return std::nullopt;
+    return hash_of_content(records::BatchView(batch.plain));
+  });
 }
 
 // A broker gives the time of a duplicate even if the topic has no LogAppendTime, unless its records have
 // none.
 bool EncryptedWrite::may_be_duplicate(const Batch& batch, const Answer& answer) const {
-  if (batch.splitting != Splitting::kChecked || answer.error_code != 0) return false;
-  if (batch.is_reuse) return true;
+  if (batch.splitting != Splitting::kChecked || answer.error_code != 0 || batch.is_new) return false;
+  if (batch.attempt == Attempt::kReuse) return true;
   if (answer.log_append_time_ms < 0)
     return !batch.is_whole && records::BatchView(batch.piece.contiguous()).max_timestamp() < 0;
-  const Novelty novelty = signs().novelty_of(batch.sent_records());
-  return batch.has_create_time || novelty < (batch.is_whole ? Novelty::kAssumed : Novelty::kProven);
+  return batch.has_create_time || !batch.is_whole || !signs().continues_append(batch.sought, answered_ms_);
 }
 
 bool EncryptedWrite::searches(const std::vector<Answer*>& answers, const Resume& resume) {
@@ -181,8 +187,7 @@ void EncryptedWrite::search(Batch& batch, std::optional<std::int64_t> offset, co
       if (is == Likeness::kUnknown) return end(unexpected(SearchFailure::kTemporary));
       if (is == Likeness::kUnreadable) return end(unexpected(SearchFailure::kLasting));
       if (is == Likeness::kOther) return end(unexpected(SearchFailure::kOtherRecords));
-      if (is == Likeness::kSameWrite) batch.novelty = Novelty::kProven;
-      if (is == Likeness::kSameBytes) batch.novelty = Novelty::kAssumed;
+      batch.likeness = is;
       end(records);
     });
   };
@@ -198,17 +203,20 @@ bool EncryptedWrite::passes_check(Batch& batch, Answer& answer) const {
   const std::optional<SearchFailure> failure =
       batch.found && !*batch.found ? std::optional(batch.found->error()) : std::nullopt;
   const bool is_acknowledged = answer.error_code == 0;
-  const bool is_doubtful = batch.is_reuse || (!is_acknowledged && !batch.is_retry);
+  const bool is_doubtful =
+      batch.attempt == Attempt::kReuse || (!is_acknowledged && batch.attempt != Attempt::kRetry);
   const bool is_likely_new = is_acknowledged && batch.is_whole && !batch.has_create_time && !is_doubtful;
   const bool is_postponed = failure && may_pass(*failure) && !is_likely_new;
   const bool is_refused =
       !is_postponed && (failure == SearchFailure::kOtherRecords || (failure && is_doubtful) ||
                         failed_batches().demands_abort(batch.sought));
-  Novelty novelty = std::exchange(batch.novelty, Novelty::kUnknown);
-  if (!batch.found) novelty = signs().novelty_of(batch.sent_records());
-  if (failure) novelty = Novelty::kAssumed;
   const bool counts = is_acknowledged && !is_postponed && !is_refused;
-  signs().note_answer(batch.sent_records(), counts ? novelty : Novelty::kUnknown);
+  const std::optional<Likeness> likeness = std::exchange(batch.likeness, std::nullopt);
+  batch.is_new |= counts && likeness == Likeness::kSameWrite;
+  const bool has_log_append_time = answer.log_append_time_ms >= 0 && !batch.has_create_time;
+  signs().note_answer(batch.sent_records(),
+                      counts && has_log_append_time && likeness != Likeness::kSameRecords,
+                      SystemClock().monotonic_ms());
   if (counts) batch.found.reset();
   if (is_refused) demand_new_epoch(batch.sought, answer);
   return !is_refused;
@@ -272,7 +280,7 @@ void EncryptedWrite::note_end(const Batch& batch, const Answer& answer) const {
   if (batch.splitting == Splitting::kChecked) {
     if (code == ErrorCode::kNone)
       signs().note_success(batch.sought);
-    else if (!batch.is_whole && (batch.stored.count > 0 || protocol::is_retriable(code)))
+    else if (!batch.is_whole && (batch.stored.count > 0 || may_follow_append(code)))
       signs().note_failure(batch.sought, hash_of_content(records::BatchView(batch.plain)));
   }
   if (batch.is_whole || batch.sought.producer >= 0 || code == ErrorCode::kNone) return;
@@ -321,11 +329,12 @@ Result<EncryptedWrite::Step, std::string> EncryptedWrite::take_response(ByteView
     if (answers[index] == nullptr)
       return unexpected(concat("a Produce response lacks a partition of ", batch.sought.topic));
     if (batch.splitting != Splitting::kChecked) continue;
-    if (batch.stored.count == 0) recall_failure(batch);
+    if (!batch.attempt) batch.attempt = attempt_of(batch);
     // Such an answer has no offset, so only a search can check it.
     if (answers[index]->error_code == protocol::wire(ErrorCode::kDuplicateSequenceNumber))
       answers[index]->error_code = protocol::wire(ErrorCode::kOutOfOrderSequenceNumber);
   }
+  if (answered_ms_ == 0) answered_ms_ = SystemClock().monotonic_ms();
   if (searches(answers, resume)) return Step{Step::Kind::kWaits};
   if (!merged_) merged_ = *decoded;
   protocol::ProduceResponse& merged = merged_->message;

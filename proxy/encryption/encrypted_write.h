@@ -74,6 +74,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
  private:
   using Answer = protocol::ProduceResponse::PartitionProduceResponse;
   using Found = Result<StoredRecords, SearchFailure>;
+  using Attempt = DuplicateSigns::Attempt;
   struct Batch {
     SoughtBatch sought;
     Uuid topic_id;  // zero if the request has names
@@ -84,12 +85,12 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
     std::unique_ptr<BatchCutter> cutter;  // null: it stays whole
     bool is_whole = true;                 // in the current request
     std::int32_t sent = 0;                // records in the current request; 0 after the last one
-    // A failed batch may have left pieces with its sequences, and had the same records or others.
-    bool is_retry = false, is_reuse = false;
+    std::optional<Attempt> attempt;       // from its first answer on, if it is checked
+    bool is_new = false;  // a check has shown that of one of its pieces, and so of all later ones
     StoredRecords stored;
     // Another thread sets these while searches_ counts the batch.
     std::optional<Found> found;
-    Novelty novelty = Novelty::kUnknown;  // as the check has found it
+    std::optional<Likeness> likeness;
 
     bool may_split() const { return splitting == Splitting::kFree || splitting == Splitting::kChecked; }
     SoughtBatch sent_records() const;
@@ -100,8 +101,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   std::vector<Answer*> answers_in(protocol::ProduceResponse& response) const;
   // Begins the searches that the answers call for, and returns whether there are any.
   bool searches(const std::vector<Answer*>& answers, const Resume& resume);
-  // Compares the batch with a failed one that the connection has seen.
-  void recall_failure(Batch& batch) const;
+  Attempt attempt_of(const Batch& batch) const;
   bool may_be_duplicate(const Batch& batch, const Answer& answer) const;
   // Reads the acknowledged piece at `offset`, or else looks for the whole batch.
   void search(Batch& batch, std::optional<std::int64_t> offset, const Resume& resume);
@@ -125,6 +125,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   std::int16_t version_ = 0;
   std::size_t held_bytes_ = 0;
   bool is_silent_ = false, awaits_replicas_ = false, is_changed_ = false;
+  std::int64_t answered_ms_ = 0;  // when the first response arrived
   std::atomic<int> searches_ = 0;
   std::atomic<std::int32_t> leader_ = -1;  // of the acknowledged partitions, once a check has found it
   Framed<protocol::RequestHeader, protocol::ProduceRequest> request_;  // without topics

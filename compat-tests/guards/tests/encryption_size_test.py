@@ -229,7 +229,7 @@ def test_a_writer_cannot_guess_stored_values(proxy, name):
 
 
 def test_only_the_first_batch_of_a_partition_is_read_back(broker, start, name, tmp_path, stack):
-    faults = "faults: [Fetch delay=1 count=500, Fetch error=KAFKA_STORAGE_ERROR]"
+    faults = "faults: [Fetch delay=1 count=501, Fetch error=KAFKA_STORAGE_ERROR]"
     proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
     with named(proxy.address, "kgo") as client:
         create(client, name, 500, configs={**SMALL, "message.timestamp.type": "LogAppendTime"})
@@ -269,10 +269,33 @@ def test_a_connection_knows_a_retry_without_the_log(broker, start, name, clock, 
     with named(proxy.address, "kgo") as client:
         create(client, name, configs={**SMALL, "message.timestamp.type": clock})
         producer = new_producer(client)
-        batches = [numbered(0, 100, producer, stamp=stamp, shift=shift)
-                   for stamp, shift in ((1, 0), (1, 5000), (2, 0))]
-        assert [error for error, _ in produce(client, name, *batches)] == [TIMED_OUT, OUT_OF_ORDER, 0]
+        batches = [numbered(0, 100, producer, stamp=stamp) for stamp in (1, 2)]
+        assert [error for error, _ in produce(client, name, *batches)] == [TIMED_OUT, 0]
     assert stored(start("reader"), name) == numbers(0, 100)
+
+
+@pytest.mark.parametrize("fault, outcomes", [
+    ("error=REQUEST_TIMED_OUT", [TIMED_OUT, OUT_OF_ORDER, OUT_OF_ORDER]),
+    ("refuse=NOT_LEADER_OR_FOLLOWER", [NOT_LEADER, OUT_OF_ORDER, OUT_OF_ORDER]),
+    ("refuse=NOT_ENOUGH_REPLICAS", [19, 0, OUT_OF_ORDER])])
+def test_no_retry_counts_after_a_reuse(broker, start, name, fault, outcomes, tmp_path, stack):
+    faults = f"faults: [Fetch error=TOPIC_AUTHORIZATION_FAILED, Produce {fault} count=1]"
+    proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
+    with named(proxy.address, "kgo") as client:
+        create(client, name, configs=SMALL)
+        producer = new_producer(client)
+        batches = [numbered(0, 100, producer, shift=shift) for shift in (0, 5000, 0)]
+        assert [error for error, _ in produce(client, name, *batches)] == outcomes
+
+
+def test_sequences_that_are_reused_on_an_earlier_connection_are_refused(proxy, name):
+    settings = {**SMALL, "message.timestamp.type": "LogAppendTime", "cleanup.policy": "compact"}
+    with named(proxy.address, "kgo") as earlier, named(proxy.address, "kgo") as later:
+        create(earlier, name, configs=settings)
+        producer = new_producer(earlier)
+        assert produce(earlier, name, numbered(0, 1, producer)) == [(0, 0)]
+        assert produce(later, name, numbered(1, 100, producer, 20)) == [(INVALID_RECORD, -1)]
+        assert produce(earlier, name, numbered(1, 100, producer, shift=5000)) == [(OUT_OF_ORDER, -1)]
 
 
 @pytest.mark.parametrize("clock", CLOCKS)
