@@ -56,9 +56,9 @@ bool has_only_empty_batches(const Payload& records) {
 storage::StorageResult<storage::ReadResult> read_records(const storage::Log& log, std::int64_t offset,
                                                          std::int64_t max_bytes, bool min_one_batch,
                                                          storage::ReadBound bound) {
-  auto read = log.read(offset, max_bytes, min_one_batch, bound);
+  auto read = log.read(offset, max_bytes, min_one_batch, bound, storage::Waiting::kRefused);
   while (read && bound != storage::ReadBound::kLogEnd && has_only_empty_batches(read->records)) {
-    auto next = log.read(read->next_offset, max_bytes, min_one_batch, bound);
+    auto next = log.read(read->next_offset, max_bytes, min_one_batch, bound, storage::Waiting::kRefused);
     if (!next || next->records.empty()) break;
     next->first_offset = offset;
     read = std::move(next);

@@ -35,7 +35,7 @@ Result<storage::ReadResult, ErrorCode> to_old_format(const storage::Log& log, st
       result.records = Payload::own(std::move(*converted));
       break;
     }
-    auto next = log.read(result.next_offset, how.max_bytes, true, how.bound);
+    auto next = log.read(result.next_offset, how.max_bytes, true, how.bound, storage::Waiting::kRefused);
     if (!next) return unexpected(error_code_of(next.error().code));
     result = std::move(*next);
   }

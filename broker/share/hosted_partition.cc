@@ -176,7 +176,7 @@ HostedPartition::Look HostedPartition::look(std::int64_t max_bytes, bool min_one
   for (int attempt = 0; attempt < 2; ++attempt) {
     core_->move_log_start(log.log_start_offset());
     out.offset = core_->next_fetch_offset();
-    auto read = log.read(out.offset, max_bytes, min_one_batch, bound);
+    auto read = log.read(out.offset, max_bytes, min_one_batch, bound, storage::Waiting::kRefused);
     if (read) {
       out.read = std::move(*read);
       return out;

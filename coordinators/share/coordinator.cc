@@ -41,6 +41,7 @@ Answer failed(std::string_view failure, ErrorCode log_error) {
 ShareStateCoordinator::ShareStateCoordinator(const ShareStateSettings& settings, const Clock& clock,
                                              Scheduler& scheduler, coordinators::CoordinatorLog& log)
     : clock_(clock),
+      scheduler_(scheduler),
       log_(log),
       image_(std::make_shared<const controller::MetadataImage>()),
       shards_({std::string(kShareGroupStateTopic), settings.write_timeout_ms, clock, scheduler, log},
@@ -188,17 +189,19 @@ void ShareStateCoordinator::prune(std::int32_t shard) {
         const auto offset = core.take_redundant();
         if (!offset) return;
         effects.answers.emplace_back([this, shard, offset = *offset] {
-          if (const auto pruned = log_.prune(shard, offset); !pruned) {
-            share_coordinator_logger.error("Cannot trim ", kShareGroupStateTopic, "-", shard,
-                                           " up to offset ", offset, ": ",
-                                           protocol::error_name(pruned.error()));
-            return;
-          }
-          const MutexLock lock(pruned_mutex_);
-          pruned_offsets_[shard] = offset;
+          scheduler_.run_blocking(work::kMaintenance,
+                                  [this, shard, offset] { delete_records(shard, offset); });
         });
       },
       [](ErrorCode) {});
+}
+
+void ShareStateCoordinator::delete_records(std::int32_t shard, std::int64_t before) {
+  if (const auto pruned = log_.prune(shard, before); !pruned)
+    return share_coordinator_logger.error("Cannot trim ", kShareGroupStateTopic, "-", shard, " up to offset ",
+                                          before, ": ", protocol::error_name(pruned.error()));
+  const MutexLock lock(pruned_mutex_);
+  pruned_offsets_[shard] = before;
 }
 
 std::map<std::int32_t, std::int64_t> ShareStateCoordinator::pruned_offsets() const {

@@ -77,8 +77,10 @@ class ShareStateCoordinator final : public Persister, private ShareStatePorts {
   std::int32_t partition_count(const Uuid& topic_id) const override;
   bool share_groups_enabled() const override;
   void prune(std::int32_t shard) override;
+  void delete_records(std::int32_t shard, std::int64_t before);  // may wait for the disk
 
   const Clock& clock_;
+  Scheduler& scheduler_;
   coordinators::CoordinatorLog& log_;
   std::atomic<std::shared_ptr<const controller::MetadataImage>> image_;
   std::atomic<bool> topic_exists_{false};

@@ -78,6 +78,7 @@ const std::map<std::string, std::vector<const char*>> kSettingValues = {
     {"replica.socket.timeout.ms", {"3000", "3000", "15000"}},
     {"rlmm.config.remote.log.metadata.topic.num.partitions", {"1", "2"}},
     {"share.coordinator.state.topic.num.partitions", {"1"}},
+    {"share.coordinator.state.topic.prune.interval.ms", {"1000", "300000"}},
     {"transaction.abort.timed.out.transaction.cleanup.interval.ms", {"1000"}},
     {"transaction.state.log.num.partitions", {"1", "2"}},
 };

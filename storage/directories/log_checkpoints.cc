@@ -9,27 +9,48 @@ namespace barnabas::storage {
 namespace {
 
 const Logger checkpoints_logger("storage.LogManager");
-// From this many logs on, one sync of the file system replaces the syncs of single files.
-constexpr std::size_t kSyncAllFrom = 8;
 
 }  // namespace
+
+bool LogCheckpoints::syncs_together(const LogDirectory& directory, std::size_t logs) const {
+  return logs >= sync_all_from_ && !files_.is_shared(directory.path());
+}
+
+bool LogCheckpoints::sync_file_system(const LogDirectory& directory) {
+  const auto synced = files_.sync_all(directory.path());
+  if (synced) return true;
+  if (synced.error().is_too_many_files())
+    checkpoints_logger.error(synced.error().to_string());
+  else
+    log_dirs_.set_offline(directory.path(), synced.error().to_string());
+  return false;
+}
+
+void LogCheckpoints::flush_together(LogDirectory& directory, FunctionRef<bool(const Log&)> is_wanted) {
+  std::vector<std::shared_ptr<Log>> logs = table_.logs_in(directory);
+  std::erase_if(logs, [&](const auto& log) {
+    return log->recovery_point() >= log->log_end_offset() || !is_wanted(*log);
+  });
+  if (!syncs_together(directory, logs.size())) return;
+  const MutexLock lock(mutex_);
+  std::vector<std::pair<Log*, LogFlusher::JointFlush>> begun;
+  for (const auto& log : logs)
+    if (const auto flush = log->flusher().begin_joint_flush()) begun.emplace_back(log.get(), *flush);
+  if (begun.empty() || !sync_file_system(directory)) return;
+  for (const auto& [log, flush] : begun) log->flusher().end_joint_flush(flush);
+}
 
 // Syncs the metadata of new partitions, which creation does not sync.
 void LogCheckpoints::sync_new_partitions(LogDirectory& directory) {
   std::vector<std::shared_ptr<Log>> created = table_.logs_in(directory);
   std::erase_if(created, [](const auto& log) { return !log->folder().has_unsynced_metadata(); });
-  if (created.size() < kSyncAllFrom || files_.is_shared(directory.path())) {
+  if (!syncs_together(directory, created.size())) {
     for (const auto& log : created)
       if (log_dirs_.failed(directory, log->folder().sync_metadata())) return;
     return;
   }
-  const auto synced = files_.sync_all(directory.path());
-  if (synced)
+  if (sync_file_system(directory))
     for (const auto& log : created) log->folder().metadata_was_synced();
-  else if (synced.error().is_too_many_files())
-    checkpoints_logger.error(synced.error().to_string());
-  else
-    log_dirs_.set_offline(directory.path(), synced.error().to_string());
 }
 
 void LogCheckpoints::write_recovery_points(LogDirectory& directory) {
@@ -113,8 +134,7 @@ bool LogCheckpoints::close_logs(LogDirectory& directory) {
   const auto logs = table_.logs_in(directory);
   const auto changed = std::count_if(logs.begin(), logs.end(),
                                      [](const auto& log) { return log->flusher().has_unsynced_data(); });
-  const bool sync_all =
-      static_cast<std::size_t>(changed) >= kSyncAllFrom && !files_.is_shared(directory.path());
+  const bool sync_all = syncs_together(directory, static_cast<std::size_t>(changed));
   for (const auto& log : logs)
     if (auto done = log->close(!sync_all); !done) {
       checkpoints_logger.error("Cannot close ", log->partition(), ": ", done.error().to_string());

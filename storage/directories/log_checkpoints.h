@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <unordered_map>
 
+#include "common/function_ref.h"
 #include "storage/directories/log_directories.h"
 
 namespace barnabas::storage {
@@ -11,9 +12,13 @@ namespace barnabas::storage {
 // Thread-safe; owned by the LogManager. A failure is logged and takes the directory offline.
 class LogCheckpoints {
  public:
-  LogCheckpoints(FileSystem& files, LogDirectories& log_dirs, const LogTable& table)
-      : files_(files), log_dirs_(log_dirs), table_(table) {}
+  // From `sync_all_from` logs on, one sync of the file system replaces the syncs of single files.
+  LogCheckpoints(FileSystem& files, LogDirectories& log_dirs, const LogTable& table,
+                 std::size_t sync_all_from)
+      : files_(files), log_dirs_(log_dirs), table_(table), sync_all_from_(sync_all_from) {}
 
+  // Flushes the wanted logs with one sync if there are many. Some or all may still need their own flush.
+  void flush_together(LogDirectory& directory, FunctionRef<bool(const Log&)> is_wanted);
   // Syncs new partitions and inventories, and then writes recovery points and log start offsets.
   void store_recovery_points();
   // Only writes the two checkpoints of one directory.
@@ -38,6 +43,8 @@ class LogCheckpoints {
   void forget_cleaner_offset(LogDirectory& directory, const TopicPartition& partition);
 
  private:
+  bool syncs_together(const LogDirectory& directory, std::size_t logs) const;
+  bool sync_file_system(const LogDirectory& directory);
   void sync_new_partitions(LogDirectory& directory);
   void write_recovery_points(LogDirectory& directory) REQUIRES(mutex_);
   void write_high_watermarks(LogDirectory& directory) REQUIRES(mutex_);
@@ -47,6 +54,7 @@ class LogCheckpoints {
   FileSystem& files_;
   LogDirectories& log_dirs_;
   const LogTable& table_;
+  const std::size_t sync_all_from_;
   mutable Mutex mutex_;  // one checkpoint at a time
   std::unordered_map<const LogDirectory*, OffsetMap> cleaner_offsets_ GUARDED_BY(mutex_);
 };

@@ -264,6 +264,13 @@ StorageResult<LoadReport> LogManager::load(const LoadPlan& plan) {
   log_dirs_.sync_removals();
   loaded_ = true;
   files_.end_start();
+  // The journal's checkpoint needs these records on disk, and so does a leader with flush.messages.
+  for (const auto& directory : log_dirs_.all())
+    if (directory->is_online())
+      checkpoints_.flush_together(*directory, [this, &directory](const Log& log) {
+        return config_.uses_journal || directory->journal->has(log.partition()) ||
+               log.log_end_offset() - log.recovery_point() >= log.config()->flush_messages;
+      });
   checkpoint_journals(false);
   checkpoints_.store_after_recovery();
   return LoadReport{loading.loaded, loading.recovered, loading.strays, clock_.monotonic_ms() - begun_ms};
@@ -420,9 +427,9 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
   // Without the mark, a start that finds both copies may ask the operator to choose.
   if (!log_dirs_.offline_paths().empty())
     (void)files_.open(join_path(path, kSuccessorName), OpenMode::kCreate);
-  // The journal would not restore the mark. Without a reserve, a full disk could prevent the first flush.
-  if (config_.uses_journal && config_.reserve.bytes != 0 && log_dirs_.offline_paths().empty() &&
-      !files_.is_shared(path))
+  // The journal would not restore the mark. On a full disk, the first flush needs the reserve.
+  if (config_.uses_journal && log_dirs_.offline_paths().empty() && !files_.is_shared(path) &&
+      files_.has_reserve_for(directory->path(), directory->partition_count + 1))
     (*log)->journal().use_from_start(*directory->journal);
   else
     (*log)->journal().use(directory->journal.get(), config_.uses_journal);
@@ -588,6 +595,10 @@ StorageResult<void> LogManager::flush_for_journal(const LogDirectory& directory,
 void LogManager::checkpoint_journals(bool only_large) {
   for (const auto& directory : log_dirs_.all()) {
     if (!directory->is_online() || (only_large && !directory->journal->is_checkpoint_due())) continue;
+    // The first flush of a log takes six syncs.
+    checkpoints_.flush_together(*directory, [&directory](const Log& log) {
+      return log.recovery_point() == 0 && directory->journal->has(log.partition());
+    });
     if (auto done = directory->journal->checkpoint(); !done && !only_large)
       manager_logger.error("Cannot shorten the journal in ", directory->path(), ": ",
                            done.error().to_string());

@@ -37,6 +37,7 @@ struct LogManagerConfig {
   LogCheckConfig check = {};
   bool uses_journal = false;  // barnabas.flush=group; the journal of the last run is replayed in any case
   ReserveConfig reserve = {};
+  std::size_t sync_all_from = 8;  // see LogCheckpoints
 };
 
 // What the owner knows about the topics when logs are loaded.
@@ -197,7 +198,7 @@ class LogManager {
 
   LogDirectories log_dirs_{files_, table_};  // only keeps the reference while it is constructed
   LogTable table_;  // destroyed first: its logs refer to the directories and their journals
-  LogCheckpoints checkpoints_{files_, log_dirs_, table_};
+  LogCheckpoints checkpoints_{files_, log_dirs_, table_, config_.sync_all_from};
   bool loaded_ = false;  // fixed after load
   Mutex creation_;       // one creation or removal at a time
   std::unordered_map<TopicPartition, LogDirectory*> preferred_ GUARDED_BY(creation_);

@@ -141,6 +141,12 @@ bool ReservedFileSystem::refill(const std::string& directory, std::size_t logs, 
   return !reserve->is_short();
 }
 
+bool ReservedFileSystem::has_reserve_for(const std::string& directory, std::size_t logs) {
+  if (config_.bytes == 0 || reserve_of(directory) == nullptr) return false;
+  const std::int64_t needed = static_cast<std::int64_t>(logs) * kReservePerLogBytes;
+  return needed <= (config_.bytes > 0 ? config_.bytes : fitting_reserve(files_, directory, needed));
+}
+
 void ReservedFileSystem::make_room(const std::string& directory) const {
   DiskReserve* reserve = reserve_of(directory);
   if (reserve == nullptr) return;

@@ -43,6 +43,8 @@ class ReservedFileSystem final : public FileSystem {
   void end_start() { is_starting_ = false; }
   // Makes the reserve fit so many logs, of which the directory has `log_bytes`. False while it is short.
   bool refill(const std::string& directory, std::size_t logs, std::int64_t log_bytes);
+  // Whether a full reserve has the usual share for each of so many logs.
+  bool has_reserve_for(const std::string& directory, std::size_t logs);
   // For a small file that is written without this class: frees a few blocks if the disk has none.
   void make_room(const std::string& directory) const;
 

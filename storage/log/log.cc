@@ -614,7 +614,7 @@ StorageResult<Log::ReadPlan> Log::plan_read(std::int64_t offset, ReadBound bound
 }
 
 StorageResult<ReadResult> Log::read(std::int64_t offset, std::int64_t max_bytes, bool min_one_batch,
-                                    ReadBound bound) const {
+                                    ReadBound bound, Waiting waiting) const {
   if (is_offline()) return fail(StorageErrorCode::kDirectoryOffline, partition().to_string());
   ReadResult result;
   result.first_offset = result.next_offset = offset;
@@ -640,13 +640,16 @@ StorageResult<ReadResult> Log::read(std::int64_t offset, std::int64_t max_bytes,
     IoResult<void> done;
     if (!read_recent(*plan, max_bytes, result)) done = read_segment(*plan, max_bytes, min_one_batch, result);
     if (done && bound == ReadBound::kLastStable && !result.records.empty()) done = add_aborted(*plan, result);
-    if (!done && ((done.error().is_not_found() && plan->lost_a_segment()) ||
-                  folder_.moved_since(renames, done.error()))) {
+    const bool lacks_file = !done && done.error().is_not_found();
+    std::optional<bool> has_moved = lacks_file && plan->lost_a_segment();
+    if (lacks_file && !*has_moved) has_moved = folder_.try_moved_since(renames, waiting);
+    if (has_moved != false) {
       // If retention deleted the segment, the next plan reports it. If a compaction replaced it, another
       // segment has the remaining records.
       result.records = {};
       result.aborted.clear();
       result.next_offset = from;
+      if (!has_moved) return result;
       continue;
     }
     // The check finds out whether a segment was removed, or the whole directory is gone.
@@ -947,6 +950,7 @@ void Log::close_was_synced() {
   folder_.names_were_synced();
   {
     const MutexLock state(locks_.state());
+    leader_epochs_.note_synced(leader_epochs_.changes());
     offsets_.set_recovery_point(log_end_offset());
   }
   const MutexLock swap(locks_.swap());

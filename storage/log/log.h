@@ -104,9 +104,9 @@ class Log {
 
   // Returns whole batches from the one that contains `offset` on: at most `max_bytes`, from one segment. With
   // `min_one_batch`, returns at least one batch, even if it is larger. Empty at the bound. kOffsetOutOfRange
-  // outside [log start, log end].
+  // outside [log start, log end]. Unless it may wait, it is also empty while a move renames the files.
   StorageResult<ReadResult> read(std::int64_t offset, std::int64_t max_bytes, bool min_one_batch,
-                                 ReadBound bound) const;
+                                 ReadBound bound, Waiting waiting = Waiting::kAllowed) const;
   // Asks another thread to check the records at `offset`.
   void suspect(std::int64_t offset) const;
   std::int64_t size_bytes() const { return segment_list_.size_bytes(); }

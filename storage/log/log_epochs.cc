@@ -25,7 +25,7 @@ StorageResult<void> LogEpochs::write(bool sync) {
   {
     const MutexLock state(locks_.state());
     if (!dirty_) return {};
-    dirty_ = false;
+    dirty_ = !sync;
     text = epochs_.to_text();
   }
   const std::string path = join_path(folder_.directory(), kEpochsName);

@@ -42,14 +42,19 @@ class LogEpochs {
   void truncate_from_end(std::int64_t at) REQUIRES(log_state) { note_change(epochs_.truncate_from_end(at)); }
 
   bool is_dirty() const REQUIRES(log_state) { return dirty_; }
-  void mark_dirty() REQUIRES(log_state) { dirty_ = true; }
+  void mark_dirty() REQUIRES(log_state) { note_change(true); }
+  std::uint32_t changes() const REQUIRES(log_state) { return changes_; }
+  // Without `sync`, the file stays dirty until note_synced().
   StorageResult<void> write(bool sync) REQUIRES(log_flusher);
+  // Call this after a sync of the whole file system, with the value of changes() from before write().
+  void note_synced(std::uint32_t changes) REQUIRES(log_state) { dirty_ &= changes != changes_; }
 
  private:
   void note_latest() REQUIRES(log_state) { latest_ = epochs_.latest().value_or(EpochEntry{-1, 0}).epoch; }
   void note_change(bool is_changed) REQUIRES(log_state) {
     if (!is_changed) return;
     dirty_ = true;
+    ++changes_;
     note_latest();
   }
 
@@ -58,6 +63,7 @@ class LogEpochs {
   const LogOffsets& offsets_;
   LeaderEpochCache epochs_ GUARDED_BY(log_state);
   std::atomic<std::int32_t> latest_ = -1;
+  std::uint32_t changes_ GUARDED_BY(log_state) = 0;
   bool dirty_ GUARDED_BY(log_state) = false;
 };
 

@@ -83,6 +83,32 @@ StorageResult<void> LogFlusher::flush_if_due() {
   return log_.inventory().has_news() ? log_.inventory().store() : StorageResult<void>();
 }
 
+std::optional<LogFlusher::JointFlush> LogFlusher::begin_joint_flush() {
+  const MutexLock flusher(log_.locks().flusher());
+  if (log_.is_offline() || log_.folder().is_closed()) return std::nullopt;
+  JointFlush flush;
+  {
+    const MutexLock state(log_.locks().state());
+    const auto& segments = log_.segment_list().all();
+    if (segments.size() > 1 && !segments[segments.size() - 2]->is_durable()) return std::nullopt;
+    flush = {log_.log_end_offset(), log_.journal().suspensions(), log_.folder().changes(),
+             log_.leader_epochs().changes()};
+  }
+  return log_.leader_epochs().write(false) ? std::optional(flush) : std::nullopt;
+}
+
+// A truncation or a move suspends the journal, and the offsets may then have other records.
+void LogFlusher::end_joint_flush(const JointFlush& flush) {
+  const MutexLock flusher(log_.locks().flusher());
+  if (log_.is_offline() || log_.folder().is_closed()) return;
+  const MutexLock state(log_.locks().state());
+  if (log_.journal().suspensions() != flush.suspensions) return;
+  log_.folder().note_synced(flush.folder_changes);
+  log_.leader_epochs().note_synced(flush.epoch_changes);
+  log_.offsets().set_recovery_point(std::max(log_.recovery_point(), flush.end));
+  log_.journal().note_log_synced();
+}
+
 bool LogFlusher::has_unsynced_data() const {
   if (log_.recovery_point() < log_.log_end_offset() || log_.folder().has_unsynced_metadata() ||
       log_.folder().has_unsynced_names())

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 
 #include "common/clock.h"
 #include "storage/files/storage_error.h"
@@ -30,6 +31,15 @@ class LogFlusher {
   StorageResult<void> flush_locked(FlushExtent extent) REQUIRES(log_flusher);
   // Call this after a roll that has left a gap, at which a recovery would otherwise end the log.
   StorageResult<void> sync_gap() REQUIRES(log_swap, log_flusher);
+  // A flush in two steps, between which the caller syncs the whole file system.
+  struct JointFlush {
+    std::int64_t end = 0;
+    std::uint64_t suspensions = 0;
+    std::uint32_t folder_changes = 0, epoch_changes = 0;
+  };
+  // Returns nullopt if the log needs a flush of its own.
+  std::optional<JointFlush> begin_joint_flush();
+  void end_joint_flush(const JointFlush& flush);
   bool has_unsynced_data() const;
   // The offset where a recovery can start: at or below the recovery point, and not after a segment whose
   // indexes may not be on disk yet.

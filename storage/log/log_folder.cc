@@ -59,8 +59,8 @@ StorageResult<void> LogFolder::set_topic_id(const Uuid& topic_id) {
   if (!file) return io_failure(file.error());
   if (auto done = (*file)->write_at(0, as_bytes(partition_metadata_text(topic_id))); !done)
     return io_failure(done.error());
-  metadata_unsynced_.store(true);
-  names_unsynced_.store(true);
+  note_new_metadata();
+  note_new_names();
   const MutexLock state(locks_.state());
   topic_id_ = topic_id;
   return {};
@@ -72,8 +72,12 @@ std::string LogFolder::directory() const {
 }
 
 bool LogFolder::moved_since(std::uint32_t seen, const IoError& error) const {
-  if (!error.is_not_found()) return false;
-  const MutexLock swap(locks_.swap());
+  return error.is_not_found() && try_moved_since(seen, Waiting::kAllowed) == true;
+}
+
+std::optional<bool> LogFolder::try_moved_since(std::uint32_t seen, Waiting waiting) const {
+  if (!locks_.swap().try_lock_for(lock_time_of(waiting))) return std::nullopt;
+  const MutexLock swap(locks_.swap(), std::adopt_lock);
   return renames_ != seen;
 }
 
@@ -116,6 +120,12 @@ StorageResult<void> LogFolder::sync_metadata_locked() {
       return sync_failure(done.error());
     }
   return {};
+}
+
+// A change counts before it sets its flag, so none is lost.
+void LogFolder::note_synced(std::uint32_t changes) {
+  for (std::atomic<bool>* unsynced : {&metadata_unsynced_, &names_unsynced_})
+    if (unsynced->exchange(false) && changes_ != changes) *unsynced = true;
 }
 
 void LogFolder::set_offline() {

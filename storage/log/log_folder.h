@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "storage/files/storage_error.h"
@@ -44,6 +45,8 @@ class LogFolder {
   // Whether a file was not found because the directory has been renamed since renames() was `seen`: read
   // again. Waits for a rename that is under way.
   bool moved_since(std::uint32_t seen, const IoError& error) const EXCLUDES(log_swap);
+  // The same for a missing file. Returns nullopt if it would have to wait longer than it may.
+  std::optional<bool> try_moved_since(std::uint32_t seen, Waiting waiting) const EXCLUDES(log_swap);
   // A log is not compacted while it moves: the copy could have a record without the tombstone that followed.
   void set_moving(bool moving) { moving_.store(moving); }
   bool is_moving() const { return moving_.load(); }
@@ -58,8 +61,11 @@ class LogFolder {
   bool has_unsynced_metadata() const { return metadata_unsynced_.load(); }
   // True if a power loss could bring back segments that were removed.
   bool has_unsynced_names() const { return names_unsynced_.load(); }
-  void note_new_metadata() { metadata_unsynced_.store(true); }
-  void note_new_names() { names_unsynced_.store(true); }
+  void note_new_metadata() { note_change(metadata_unsynced_); }
+  void note_new_names() { note_change(names_unsynced_); }
+  std::uint32_t changes() const { return changes_; }
+  // Call this after a sync of the whole file system, with the value of changes() from before it.
+  void note_synced(std::uint32_t changes) REQUIRES(log_flusher);
   // Call these after syncing the whole file system.
   void metadata_was_synced() { metadata_unsynced_.store(false); }
   void names_were_synced() { names_unsynced_.store(false); }
@@ -100,12 +106,18 @@ class LogFolder {
     kAbandoned,  // the files are about to be removed, or belong to another log
   };
 
+  void note_change(std::atomic<bool>& unsynced) {
+    ++changes_;
+    unsynced = true;
+  }
+
   const LogLocks& locks_;
   LogEnvironment& environment_;
   const TopicPartition partition_;
   std::shared_ptr<const std::string> directory_ GUARDED_BY(log_state);
   Uuid topic_id_ GUARDED_BY(log_state);
   std::atomic<std::uint32_t> renames_{0};
+  std::atomic<std::uint32_t> changes_{0};  // of metadata and names
   std::atomic<State> state_{State::kOpen};
   mutable std::atomic<bool> offline_{false};
   std::atomic<bool> lacks_space_{false};

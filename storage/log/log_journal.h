@@ -40,6 +40,7 @@ class LogJournal {
   // All records below this offset are on disk, the last ones perhaps only in the journal.
   std::int64_t committed_end() const { return journaled_end_.load(std::memory_order_acquire); }
 
+  std::uint64_t suspensions() const REQUIRES(log_state) { return suspensions_; }
   bool adds_entries() const REQUIRES(log_state) { return adds_entries_; }
   // Offers the journal an append that has moved the log end from `from` to where it is now.
   void add(std::int64_t from, std::int64_t bytes, FunctionRef<void(Buffer&)> append_batches)

@@ -125,6 +125,7 @@ void World::start() {
   config.producer_expiration_ms = INT64_MAX / 2;
   config.uses_journal = random_->below(4) != 0;
   config.reserve.bytes = config.uses_journal ? 40 << 10 : 0;
+  if (random_->below(2) == 0) config.sync_all_from = 1;
   logs_ = std::make_unique<storage::LogManager>(files_, clock_, *random_, config);
   if (const auto opened = logs_->open_directories("cluster", 1); !opened)
     return failed(Violation{"StartsAgain", opened.error().to_string()});

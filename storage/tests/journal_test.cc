@@ -33,6 +33,7 @@ struct JournaledDisk {
     settings.recovery_threads_per_directory = 1;
     settings.uses_journal = uses_journal;
     settings.reserve.bytes = reserve_bytes;
+    settings.sync_all_from = sync_all_from;
     logs = std::make_unique<LogManager>(files, clock, *random, settings);
     EXPECT_TRUE(logs->open_directories("cluster", 1));
     EXPECT_TRUE(logs->load(plan));
@@ -63,6 +64,7 @@ struct JournaledDisk {
   std::unique_ptr<Random> random;
   std::vector<std::string> directories{"/d1"};
   std::int64_t reserve_bytes = 0;
+  std::size_t sync_all_from = 8;
   std::shared_ptr<LogConfig> config = std::make_shared<LogConfig>();
   std::unordered_map<TopicPartition, Uuid> assigned;
   LoadPlan plan;
@@ -88,7 +90,7 @@ TEST(Journal, OneSyncMakesManyPartitionsDurable) {
 // With a reserve, new logs use the journal from their first append on.
 struct NewLogsDisk : JournaledDisk {
   explicit NewLogsDisk(std::uint64_t seed = 1) : JournaledDisk(seed) {
-    reserve_bytes = 40 << 10;
+    reserve_bytes = 1 << 20;
     files.set_folder(Folder::kLocal);
     crash(CrashLoss::kNothing);
   }
@@ -124,6 +126,54 @@ TEST(Journal, NewLogsShareTheirFirstSyncs) {
       EXPECT_EQ(log->leader_epochs().latest(), 0) << seed;
     }
   }
+}
+
+TEST(Journal, CheckpointsAndStartsFlushManyLogsTogether) {
+  for (const bool restarts : {false, true})
+    for (const bool uses_journal : {true, false}) {
+      if (!uses_journal && !restarts) continue;
+      NewLogsDisk disk;
+      disk.config->flush_messages = uses_journal ? INT64_MAX : 1;
+      disk.crash(CrashLoss::kNothing, uses_journal);
+      for (std::int32_t i = 0; i < 60; ++i) disk.commit(i);
+      const int syncs = disk.count_syncs([&] {
+        restarts ? disk.crash(CrashLoss::kNothing, uses_journal) : disk.logs->checkpoint_recovery_points();
+      });
+      EXPECT_LE(syncs, 20);
+      EXPECT_TRUE(disk.journals().empty());
+      for (std::int32_t i = 0; i < 60; ++i) EXPECT_EQ(disk.log(i)->recovery_point(), 1);
+      disk.crash();
+      for (std::int32_t i = 0; i < 60; ++i) {
+        EXPECT_EQ(disk.log(i)->log_end_offset(), 1);
+        EXPECT_EQ(disk.log(i)->leader_epochs().latest(), 0);
+      }
+    }
+}
+
+TEST(Journal, AJointFlushCoversNothingThatHappensAfterItsSync) {
+  for (const bool truncates : {false, true}) {
+    NewLogsDisk disk;
+    const std::shared_ptr<Log> log = disk.log(0);
+    disk.commit(0, 2);
+    const auto flush = log->flusher().begin_joint_flush();
+    ASSERT_TRUE(flush && disk.files.sync_all("/d1"));
+    ASSERT_TRUE(log->truncate_to(truncates ? 1 : 2));
+    ASSERT_TRUE(append(*log, make_batch({})));
+    ASSERT_TRUE(log->assign_epoch(1));
+    log->folder().note_new_names();
+    log->flusher().end_joint_flush(*flush);
+    EXPECT_EQ(log->recovery_point(), log->log_end_offset() - 1);
+    EXPECT_TRUE(log->folder().has_unsynced_names());
+    const MutexLock state(log->locks().state());
+    EXPECT_TRUE(log->leader_epochs().is_dirty());
+  }
+}
+
+TEST(Journal, NewLogsThatExceedTheReserveSyncTheirOwnFiles) {
+  NewLogsDisk disk;
+  for (std::int32_t i = 0; i < 65; ++i) disk.commit(i);
+  EXPECT_EQ(disk.log(63)->recovery_point(), 0);
+  EXPECT_EQ(disk.log(64)->recovery_point(), 1);
 }
 
 TEST(Journal, ItRestoresTheLostFolderOfANewLogThatTheMetadataKnows) {
@@ -384,6 +434,10 @@ class JournalRun {
     disk_.directories = {"/d1", "/d2"};
     disk_.config->segment_bytes = 100'000;
     disk_.config->cleanup_compact = seed % 2 == 0;  // such a log may have gaps
+    if (seed % 3 == 0) {
+      disk_.sync_all_from = 1;
+      disk_.reserve_bytes = 64 << 10;
+    }
     disk_.crash();
   }
 

@@ -215,6 +215,8 @@ TEST_F(ShareCoordinatorTest, PrunesOnlyAfterTheNewSnapshotCommits) {
   world.scheduler.advance_ms(1'000);
   EXPECT_EQ(log.starts[at], 0) << "the newer snapshot could still be lost";
   log.release();
+  EXPECT_EQ(log.starts[at], 0) << "the deletion may wait for the disk, so it is work for the pool";
+  world.scheduler.run_pending();
   EXPECT_EQ(log.starts[at], 1);
   EXPECT_EQ(coordinator.pruned_offsets(), (std::map<std::int32_t, std::int64_t>{{at, 1}}));
   coordinator.on_resign(at);
@@ -230,9 +232,11 @@ TEST_F(ShareCoordinatorTest, DeletesNothingWhileShareGroupsAreOff) {
   initialize(key());
   initialize(key(), 5);
   world.scheduler.advance_ms(5'000);
+  world.scheduler.run_pending();
   EXPECT_EQ(log.starts[coordinator.partition_for(key())], 0);
   show(1);
   world.scheduler.advance_ms(1'000);
+  world.scheduler.run_pending();
   EXPECT_EQ(log.starts[coordinator.partition_for(key())], 1);
 }
 
