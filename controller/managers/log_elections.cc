@@ -74,10 +74,12 @@ std::optional<std::int32_t> LogElections::most_recent(const MetadataImage& image
     return std::pair(std::max<std::int64_t>(leader.log.damage_to - from, 0),
                      leader.log.damage_to - leader.log.damage_from);
   };
+  const auto is_keeper = [&](const Reported& one) { return std::ranges::count(keepers, one.broker) > 0; };
+  // Of equal logs, one that was not in sync may have missed a deletion.
+  std::ranges::stable_partition(logs, is_keeper);
   std::ranges::stable_sort(logs, {}, loss_of);
   std::ranges::stable_sort(logs, is_ahead, &Reported::log);
-  const auto keeper = std::ranges::find_if(
-      logs, [&](const Reported& one) { return std::ranges::count(keepers, one.broker) > 0; });
+  const auto keeper = std::ranges::find_if(logs, is_keeper);
   // A replaced leader can have a later epoch that was never committed, in place of records that were.
   const auto continues_keeper = [&](const Reported& one) {
     if (deleted_to > 0 && one.log.end_offset < deleted_to) return false;

@@ -125,6 +125,16 @@ TEST_F(LostDisk, TheSameIfTheControllerHasNotNoticedTheCrashes) {
   }
 }
 
+TEST_F(LostDisk, OfEqualLogsOneThatWasInSyncLeads) {
+  begin(3, 2);
+  for (const std::int32_t broker : {1, 2, 3}) {
+    logs[broker] = {0, 0, 10};
+    crash(broker);
+  }
+  for (const std::int32_t broker : {1, 2, 3}) restart(broker);
+  EXPECT_EQ(partition().leader, 2) << "broker 1 may have missed a deletion";
+}
+
 TEST_F(LostDisk, ThePartitionWaitsForItsLastLeader) {
   begin(3, 2);
   for (const std::int32_t broker : {1, 2, 3}) crash(broker);
