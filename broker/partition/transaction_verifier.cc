@@ -42,7 +42,8 @@ struct TransactionVerifier::Pending {
   Done done;
   std::int64_t give_up_ms = 0;  // monotonic time after which the request is not repeated
   std::vector<Verdict> verdicts;
-  std::vector<std::size_t> asked;  // indexes of the writes that the coordinator must verify
+  std::vector<std::size_t> asked;           // indexes of the writes that the coordinator must verify
+  std::vector<std::int32_t> leader_epochs;  // of these writes
 };
 
 void TransactionVerifier::verify(Question question, std::vector<Write> writes, Done done) {
@@ -62,9 +63,11 @@ void TransactionVerifier::ask(std::shared_ptr<Pending> pending) {
   const bool guarded = settings_.enabled();
   std::vector<TopicPartition> asked;
   pending->asked.clear();
+  pending->leader_epochs.clear();
   pending->verdicts.assign(pending->writes.size(), {});
   for (std::size_t i = 0; i < pending->writes.size(); ++i) {
     const Write& write = pending->writes[i];
+    const std::int32_t leader_epoch = write.partition->leader_epoch();
     const auto guard = write.partition->begin_verification(
         {question.producer_id, question.producer_epoch, write.base_sequence,
          question.support == TransactionSupport::kImplicitAdd});
@@ -77,6 +80,7 @@ void TransactionVerifier::ask(std::shared_ptr<Pending> pending) {
     if (*guard == storage::kNoGuard) continue;
     asked.push_back(write.partition->name());
     pending->asked.push_back(i);
+    pending->leader_epochs.push_back(leader_epoch);
   }
   if (asked.empty()) return pending->done(std::move(pending->verdicts));
   const auto mode = question.support == TransactionSupport::kImplicitAdd ? TransactionGate::Mode::kAdd
@@ -93,7 +97,11 @@ void TransactionVerifier::answered(std::shared_ptr<Pending> pending,
   bool completing = false;
   ASSERT(results.size() == pending->asked.size());
   for (std::size_t i = 0; i < results.size(); ++i) {
-    const ErrorCode error = results[i].second;
+    // As a follower, the log may have been truncated and lost the guard. The append would then end the
+    // producer.
+    const bool has_moved =
+        pending->writes[pending->asked[i]].partition->leader_epoch() != pending->leader_epochs[i];
+    const ErrorCode error = has_moved ? ErrorCode::kNotLeaderOrFollower : results[i].second;
     completing |= error == ErrorCode::kConcurrentTransactions;
     pending->verdicts[pending->asked[i]].error = known_to_client(error, question.support);
   }

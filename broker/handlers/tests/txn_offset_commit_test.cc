@@ -199,6 +199,20 @@ TEST_F(TxnOffsetCommit, FailsIfAMarkerIsWrittenDuringVerification) {
   EXPECT_EQ(commit_error_of(fetched(true).error_code), ErrorCode::kNone);
 }
 
+TEST_F(TxnOffsetCommit, IsRepeatedIfTheLeaderHasChangedDuringItsVerification) {
+  gate.hold = true;
+  const auto parked = caller.send(request_of(5), kAdding);
+  const std::int32_t number = groups->partition_for("g");
+  controller::PartitionImage image = *world.image()->topic(kGroupMetadataTopic)->partition(number);
+  image.leader_epoch += 2;
+  image.partition_epoch += 2;
+  (*world.partitions->find(kGroupMetadataTopic, number))->apply(image);
+  gate.answer(ErrorCode::kNone);
+  const auto response = dispatch::testing::Caller::decode<TxnOffsetCommitResponse>(*parked, kAdding);
+  EXPECT_EQ(commit_error_of(response.topics.at(0).partitions.at(0).error_code), ErrorCode::kNotCoordinator);
+  EXPECT_EQ(offsets_log().log_end_offset(), 0);
+}
+
 TEST_F(TxnOffsetCommit, OldEpochsOfProducerAndCoordinatorAreRefused) {
   ASSERT_EQ(commit(request_of(5, 3)), ErrorCode::kNone);
   EXPECT_EQ(commit(request_of(6, 2)), ErrorCode::kInvalidProducerEpoch);
