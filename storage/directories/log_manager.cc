@@ -51,7 +51,9 @@ bool replaces(FileSystem& files, const FoundCopy& successor, const FoundCopy& ol
   const std::string new_path = join_path(successor.folder, kPartitionMetadataName);
   const auto old_info = files.info(old_path), new_info = files.info(new_path);
   const auto old_id = read_file(files, old_path), new_id = read_file(files, new_path);
-  if (old.is_named || !old_info || !new_info || !old_id || !new_id || *old_id != *new_id) return false;
+  if (old.is_named || !old_info || !new_info || !old_id || !new_id) return false;
+  // A copy with another id belongs to another topic, unless the disk has damaged that id.
+  if (*old_id != *new_id && parse_partition_metadata(as_text(*old_id))) return false;
   const bool is_marked = exists(files, join_path(successor.folder, kSuccessorName));
   if (is_marked && !exists(files, join_path(old.folder, kSuccessorName)))
     return successor.is_named || new_info->modified_ms >= old_info->modified_ms;

@@ -424,5 +424,15 @@ TEST_F(LogMove, OfTwoCopiesTheOneThatTheMetadataNamesIsLoadedIfItIsNewer) {
   EXPECT_TRUE(partitions_in("/d2").at(0).ends_with("-stray"));
 }
 
+TEST_F(LogMove, AnOlderCopyWithADamagedIdDoesNotPreventTheStart) {
+  fill(*open_log(), 2);
+  assigned = logs->directory_of(kMoved).value();
+  files.put("/d1/moved.x-y-3/barnabas.successor", {});
+  files.put("/d2/moved.x-y-3/partition.metadata", as_bytes("version: 0\ntopic_id: ?"));
+  ASSERT_NO_FATAL_FAILURE(restart(CrashLoss::kNothing));
+  EXPECT_EQ(open_log()->log_end_offset(), 6);
+  EXPECT_TRUE(partitions_in("/d2").at(0).ends_with("-stray"));
+}
+
 }  // namespace
 }  // namespace barnabas::storage
