@@ -1,7 +1,7 @@
 #include "broker/replication/leader_session.h"
 
+#include <algorithm>
 #include <limits>
-#include <utility>
 
 namespace barnabas::broker {
 
@@ -21,7 +21,7 @@ void LeaderSession::add(protocol::FetchRequest& request, const ReplicaKey& key,
 void LeaderSession::want(const ReplicaKey& key, const std::optional<WantedRecords>& records) {
   const auto known = wanted_.find(key);
   if (known == wanted_.end() ? !records : known->second == records) return;
-  changed_.insert(key);
+  changed_.push_back(key);
   if (!records)
     wanted_.erase(known);
   else if (known != wanted_.end())
@@ -33,12 +33,13 @@ void LeaderSession::want(const ReplicaKey& key, const std::optional<WantedRecord
 void LeaderSession::prepare(protocol::FetchRequest& request) {
   request.session_id = id_;
   request.session_epoch = epoch_;
-  const std::set<ReplicaKey> changed = std::exchange(changed_, {});
   if (epoch_ == 0) {
     for (const auto& [key, records] : wanted_) add(request, key, records);
-    return;
+    return changed_.clear();
   }
-  for (const ReplicaKey& key : changed) {
+  std::ranges::sort(changed_);
+  changed_.erase(std::ranges::unique(changed_).begin(), changed_.end());
+  for (const ReplicaKey& key : changed_) {
     if (const auto found = wanted_.find(key); found != wanted_.end()) {
       add(request, key, found->second);
       continue;
@@ -48,6 +49,7 @@ void LeaderSession::prepare(protocol::FetchRequest& request) {
       forgotten.emplace_back().topic_id = key.topic_id;
     forgotten.back().partitions.push_back(key.partition);
   }
+  changed_.clear();
 }
 
 bool LeaderSession::answered(protocol::ErrorCode error, std::int32_t session_id) {

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
+#include <vector>
 
 #include "common/bytes.h"
 #include "common/uuid.h"
@@ -62,7 +62,7 @@ class LeaderSession {
   std::int32_t id_ = 0;
   std::int32_t epoch_ = 0;  // 0 opens a session
   Wanted wanted_;
-  std::set<ReplicaKey> changed_;  // since the last request
+  std::vector<ReplicaKey> changed_;  // since the last request, perhaps repeatedly
 };
 
 }  // namespace barnabas::broker

@@ -171,22 +171,27 @@ std::optional<WantedRecords> ReplicaFetcher::wanted(const Source& source, Time n
                        is_full ? kBytesOfFullFollower : settings_.partition_bytes_max};
 }
 
+bool ReplicaFetcher::update_wanted(const ReplicaKey& key, Time now) {
+  const auto found = sources_.find(key);
+  Source* source = found == sources_.end() ? nullptr : &found->second;
+  const auto records = source == nullptr ? std::nullopt : wanted(*source, now);
+  session_.want(key, records);
+  const bool is_report = records && records->bytes_max == kBytesOfFullFollower;
+  if (is_report) source->next_report = now + kReportInterval;
+  // The quota can hold back a replica that is behind at any time.
+  return source != nullptr &&
+         (!records || is_report || (!source->is_caught_up && source->partition->is_throttled_follower()));
+}
+
+// Looks at each partition once, because a second look would withdraw a report.
 void ReplicaFetcher::update_session(Time now) {
   if (environment_.is_aside)
     for (const auto& [key, source] : sources_) due_.insert(key);
-  for (auto key = due_.begin(); key != due_.end();) {
-    const auto found = sources_.find(*key);
-    Source* source = found == sources_.end() ? nullptr : &found->second;
-    const auto records = source == nullptr ? std::nullopt : wanted(*source, now);
-    session_.want(*key, records);
-    const bool is_report = records && records->bytes_max == kBytesOfFullFollower;
-    if (is_report) source->next_report = now + kReportInterval;
-    // The quota can hold back a replica that is behind at any time.
-    const bool stays_due =
-        source != nullptr &&
-        (!records || is_report || (!source->is_caught_up && source->partition->is_throttled_follower()));
-    key = stays_due ? std::next(key) : due_.erase(key);
-  }
+  std::erase_if(answered_, [this](const ReplicaKey& key) { return due_.contains(key); });
+  std::erase_if(due_, [this, now](const ReplicaKey& key) { return !update_wanted(key, now); });
+  for (const ReplicaKey& key : answered_)
+    if (update_wanted(key, now)) due_.insert(key);
+  answered_.clear();
 }
 
 // The fetch ends when a paused partition is due again.
@@ -292,7 +297,7 @@ void ReplicaFetcher::take(const ReplicaKey& key, const protocol::FetchResponse::
   if (found == sources_.end() || asked == session_.wanted().end()) return;
   Source& source = found->second;
   source.partition->prefetch();
-  due_.insert(key);
+  answered_.push_back(key);
   // The partition was added again meanwhile, with another leader epoch or another log.
   if (asked->second.leader_epoch != source.leader_epoch ||
       asked->second.offset != source.partition->position().offset)

@@ -110,6 +110,8 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   void fetch_after(std::chrono::milliseconds delay);
   std::optional<WantedRecords> wanted(const Source& source, Time now) const;
   void update_session(Time now);
+  // Returns whether the partition stays due.
+  bool update_wanted(const ReplicaKey& key, Time now);
   std::chrono::milliseconds longest_wait(Time now) const;
   void answered(Result<protocol::FetchResponse, client::Error> response);
   void take(const ReplicaKey& key, const protocol::FetchResponse::PartitionData& data, Work& work);
@@ -136,9 +138,10 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   std::map<ReplicaKey, Source> sources_;
   LeaderSession session_;     // changes only between two fetches
   std::set<ReplicaKey> due_;  // partitions that may differ from what the session has, or are left out of it
-  Time hurry_until_{};        // fetches that begin earlier have a short wait
-  Time next_starts_{};        // of ask_starts_for_full()
-  bool waits_long_ = false;   // a fetch that hurry() may give up is under way
+  std::vector<ReplicaKey> answered_;  // by the last response, and due as well
+  Time hurry_until_{};                // fetches that begin earlier have a short wait
+  Time next_starts_{};                // of ask_starts_for_full()
+  bool waits_long_ = false;           // a fetch that hurry() may give up is under way
   bool busy_ = false;
   bool stopped_ = false;
   bool is_reachable_ = true;
