@@ -48,11 +48,13 @@ def ratios(ours: Sequence[float], theirs: Sequence[float]) -> list[float]:
 
 
 def rises(recorded: dict[str, Samples], measured: dict[str, Samples]) -> list[str]:
-    """A line for each figure of Barnabas that is more than a tenth above the recorded one, plus one."""
+    """A line for each count of instructions or locks that is more than a tenth above the recorded one, plus
+    one. The other counts depend on the timing of threads."""
     return [f"{scenario}: {figure} has risen from {number(before)} to {number(now)}"
             for scenario, samples in measured.items()
             for figure, before in recorded[scenario]["barnabas"][0].items()
-            if (now := samples["barnabas"][0][figure]) > 1.1 * before + 1]
+            if figure.endswith(("instructions", "locks"))
+            and (now := samples["barnabas"][0][figure]) > 1.1 * before + 1]
 
 
 def table(scenario: Scenario, samples: Samples) -> list[str]:

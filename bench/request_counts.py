@@ -20,9 +20,10 @@ PRODUCE_VERSION, FETCH_VERSION = 13, 17
 Figures = dict[str, float]
 
 
-def insist(client: Connection, api: str, values: Values, is_ready: Callable[[Values], bool]) -> Values:
+def insist(client: Connection, api: str, values: Values, is_ready: Callable[[Values], bool],
+           version: int | None = None) -> Values:
     deadline = time.monotonic() + 120
-    while not is_ready(answer := client.call(api, values)):
+    while not is_ready(answer := client.call(api, values, version)):
         if time.monotonic() > deadline:
             raise Failure(f"{api} has not succeeded: {answer}")
         time.sleep(0.2)

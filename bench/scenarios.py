@@ -11,6 +11,7 @@ from typing import Any
 
 from application_loads import MOST_P99_MS, RATES, ROLLING, Application
 from brokers import Barnabas, Broker, Failure, Kafka
+from churn import churn
 from counted import Counted
 from http_lists import measure_lists
 from proxies import MOST_CONNECTIONS, SILENT_CONNECTIONS, Proxy
@@ -416,6 +417,8 @@ SCENARIOS = [
     Scenario("startup", "exec to open port and to the first acknowledged produce", startup, fresh=True,
              rounds=1),
     Scenario("idle", "five seconds after the start", idle, fresh=True, rounds=1),
+    Scenario("churn", "an hour of new connections, groups, transactional ids and topics",
+             lambda load, broker: churn(broker, 3600 * load.scale), fresh=True, rounds=0),
     Scenario("produce-1mb", "1 KiB records in 1 MB batches, acks=all", produce(KIB, MB, 1_000_000),
              warm=True),
     Scenario("produce-1mb-acks1", "the same, acks=1", produce(KIB, MB, 1_000_000, "1")),
