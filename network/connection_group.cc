@@ -8,6 +8,7 @@
 
 #include "common/logging.h"
 #include "common/resources/allocator.h"
+#include "common/resources/memory_shares.h"
 #include "network/unique_socket.h"
 
 namespace barnabas::network {
@@ -108,6 +109,7 @@ void ConnectionGroup::sweep() {
   sweeping_ = false;
   const std::int64_t now = now_ns();
   const std::vector<std::shared_ptr<GroupMember>> all(connections_.begin(), connections_.end());
+  if (!keeps_free_pages()) is_memory_short();  // so that the allocator learns of the end of a shortage
   budget()->release(0);
   // Read once for the whole sweep: closing the first connection frees memory, which similar ones would use up
   // at once.
