@@ -12,7 +12,6 @@ namespace {
 // Version byte at the start of the data that Kafka hashes for a topic. Numbers are little-endian; text is
 // UTF-16, followed by its length.
 constexpr std::uint8_t kTopicHashVersion = 0;
-constexpr std::size_t kMaxTopicHashes = 100'000;  // above this, most belong to deleted topics
 
 template <class Number>
 void put(Buffer& out, Number number) {
@@ -100,7 +99,10 @@ GroupSpec specification(const Group& group, const Member& updated, bool homogene
 }  // namespace
 
 std::uint64_t TopicHashes::of(const Subscriptions& subscriptions, const ClusterView& cluster) {
-  if (entries_.size() > kMaxTopicHashes) entries_.clear();
+  if (entries_.size() > 2 * swept_size_) {
+    std::erase_if(entries_, [](const auto& one) { return one.second.identity.expired(); });
+    swept_size_ = entries_.size();
+  }
   Buffer bytes;
   for (const auto& [name, count] : subscriptions) {  // sorted by name, as in Kafka
     const auto topic = cluster.topic(name);
@@ -109,7 +111,7 @@ std::uint64_t TopicHashes::of(const Subscriptions& subscriptions, const ClusterV
       continue;
     }
     Entry& entry = entries_[name];
-    if (entry.identity != topic->identity || entry.identity == nullptr) {
+    if (topic->identity == nullptr || entry.identity.lock() != topic->identity) {
       entry = {topic->identity, hash_of(*topic, cluster)};
     }
     put(bytes, entry.hash);

@@ -20,13 +20,15 @@ class TopicHashes {
   // The metadata hash over the subscribed topics that exist: id, name, partitions and racks of the replicas
   // (Kafka 4.1+).
   std::uint64_t of(const Subscriptions& subscriptions, const ClusterView& cluster);
+  std::size_t size() const { return entries_.size(); }
 
  private:
   struct Entry {
-    std::shared_ptr<const void> identity;
+    std::weak_ptr<const void> identity;  // expires when the topic changes or is deleted
     std::uint64_t hash = 0;
   };
   TextMap<Entry> entries_;
+  std::size_t swept_size_ = 0;
 };
 
 // Computes the target assignment for group epoch `epoch`. `updated` replaces the member with its id, or the

@@ -499,6 +499,18 @@ TEST(ConsumerGroupMetadataHash, IgnoresMissingTopics) {
   EXPECT_EQ(TopicHashes().of(subscriptions, cluster), 0u);
 }
 
+TEST(ConsumerGroupMetadataHash, ForgetsDeletedTopics) {
+  TopicHashes hashes;
+  for (int number = 0; number < 100; ++number) {
+    TestCluster cluster;
+    cluster.add(std::to_string(number), 3);
+    Subscriptions subscriptions;
+    subscriptions[std::to_string(number)].by_name = 1;
+    EXPECT_NE(hashes.of(subscriptions, cluster), 0u);
+  }
+  EXPECT_LE(hashes.size(), 3u);
+}
+
 // A topic "topic" with id 01..10 and three partitions, hashed by Kafka 4.3.1.
 class KafkasTopic final : public ClusterView {
  public:
