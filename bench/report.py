@@ -49,12 +49,14 @@ def ratios(ours: Sequence[float], theirs: Sequence[float]) -> list[float]:
 
 def rises(recorded: dict[str, Samples], measured: dict[str, Samples]) -> list[str]:
     """A line for each count of instructions or locks that is more than a tenth above the recorded one, plus
-    one. The other counts depend on the timing of threads."""
-    return [f"{scenario}: {figure} has risen from {number(before)} to {number(now)}"
+    one. The other counts depend on the timing of threads. A count under half of the recorded one also gets a
+    line: either the counting has failed, or the record is out of date."""
+    return [f"{scenario}: {figure} has {'risen' if now > before else 'fallen'} from "
+            f"{number(before)} to {number(now)}"
             for scenario, samples in measured.items()
             for figure, before in recorded[scenario]["barnabas"][0].items()
             if figure.endswith(("instructions", "locks"))
-            and (now := samples["barnabas"][0][figure]) > 1.1 * before + 1]
+            and not before / 2 <= (now := samples["barnabas"][0][figure]) <= 1.1 * before + 1]
 
 
 def table(scenario: Scenario, samples: Samples) -> list[str]:

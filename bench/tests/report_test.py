@@ -49,13 +49,15 @@ class Report(unittest.TestCase):
         self.assertEqual(lines[2].split(), ["ms", "1", "4", "0.25"])
         self.assertEqual(lines[3].split(), ["MB", "10", "5", "2"])
 
-    def test_only_a_rise_of_more_than_a_tenth_is_reported(self):
+    def test_a_rise_of_more_than_a_tenth_and_a_failed_count_are_reported(self):
         def counts(instructions, locks):
             return {"count": {"barnabas": [{"instructions": instructions, "locks": locks}]}}
 
         self.assertEqual(report.rises(counts(500, 2), counts(550, 3)), [])
         self.assertEqual(report.rises(counts(500, 2), counts(560, 1)),
                          ["count: instructions has risen from 500 to 560"])
+        self.assertEqual(report.rises(counts(500, 2), counts(0, 2)),
+                         ["count: instructions has fallen from 500 to 0"])
 
     def test_machine_names_cores_and_congestion_control(self):
         text = "\n".join(report.machine())
