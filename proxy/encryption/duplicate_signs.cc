@@ -1,6 +1,16 @@
 #include "proxy/encryption/duplicate_signs.h"
 
+#include <array>
+
 namespace barnabas::proxy {
+
+std::atomic<std::uint32_t>& pieces_of(const SoughtBatch& batch) {
+  static std::array<std::atomic<std::uint32_t>, 4096> counters;
+  const std::size_t producer = (static_cast<std::size_t>(batch.producer) * 0x9E37'79B9'7F4A'7C15) >> 52;
+  return counters[(producer + static_cast<std::size_t>(batch.partition) +
+                   std::hash<std::string>()(batch.topic)) %
+                  counters.size()];
+}
 
 const DuplicateSigns::Stream* DuplicateSigns::find(const SoughtBatch& batch) const {
   const auto found = streams_.find(std::tie(batch.producer, batch.partition, batch.topic));
@@ -19,14 +29,17 @@ bool DuplicateSigns::continues_append(const SoughtBatch& records, std::int64_t n
   constexpr std::int64_t kMaxPauseMs = 5000;
   const Stream* const stream = find(records);
   return stream != nullptr && stream->next_sequence == records.sequence &&
-         now_ms - stream->appended_ms < kMaxPauseMs;
+         now_ms - waited_ms_ - stream->appended_ms < kMaxPauseMs &&
+         stream->known_pieces == pieces_of(records);
 }
 
-void DuplicateSigns::note_answer(const SoughtBatch& records, bool is_new, std::int64_t now_ms) {
+void DuplicateSigns::note_answer(const SoughtBatch& records, bool is_new, std::int64_t now_ms,
+                                 std::uint32_t known_pieces) {
   if (!is_new && find(records) == nullptr) return;
   Stream& stream = stream_of(records);
   stream.next_sequence = is_new ? sequence_after(records.sequence, records.count) : -1;
-  stream.appended_ms = now_ms;
+  stream.appended_ms = now_ms - waited_ms_;
+  stream.known_pieces = known_pieces;
 }
 
 DuplicateSigns::Attempt DuplicateSigns::recall(const SoughtBatch& batch,

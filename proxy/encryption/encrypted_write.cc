@@ -78,7 +78,10 @@ void EncryptedWrite::begin(Message& request) {
       if (version_ >= kFirstWithIds && name.id != nullptr) batch.topic_id = *name.id;
       batch.plain = std::move(plan.plain);
       batch.splitting = plan.splitting;
-      if (plan.splitting == Splitting::kChecked) batch.whole = batch.piece = *payload;
+      if (plan.splitting == Splitting::kChecked) {
+        batch.whole = batch.piece = *payload;
+        batch.known_pieces = pieces_of(batch.sought);
+      }
       batch.has_limit = plan.limit.has_value();
       batch.has_create_time = plan.has_create_time;
       batch.sent = whole.count();
@@ -113,7 +116,11 @@ Payload EncryptedWrite::next_piece(Batch& batch) {
   Payload piece = Payload::own(batch.cutter->cut(batch.stored.count));
   batch.is_whole = false;
   batch.sent = records::BatchView(piece.contiguous()).count();
-  if (batch.splitting == Splitting::kChecked) batch.piece = piece;
+  if (batch.splitting == Splitting::kChecked) {
+    batch.piece = piece;
+    ++pieces_of(batch.sought);
+    ++batch.known_pieces;
+  }
   return piece;
 }
 
@@ -145,7 +152,8 @@ bool EncryptedWrite::may_be_duplicate(const Batch& batch, const Answer& answer) 
   if (batch.attempt == Attempt::kReuse) return true;
   if (answer.log_append_time_ms < 0)
     return !batch.is_whole && records::BatchView(batch.piece.contiguous()).max_timestamp() < 0;
-  return batch.has_create_time || !batch.is_whole || !signs().continues_append(batch.sought, answered_ms_);
+  return batch.has_create_time || !batch.is_whole ||
+         !signs().continues_append(batch.sought, SystemClock().monotonic_ms());
 }
 
 bool EncryptedWrite::searches(const std::vector<Answer*>& answers, const Resume& resume) {
@@ -216,7 +224,7 @@ bool EncryptedWrite::passes_check(Batch& batch, Answer& answer) const {
   const bool has_log_append_time = answer.log_append_time_ms >= 0 && !batch.has_create_time;
   signs().note_answer(batch.sent_records(),
                       counts && has_log_append_time && likeness != Likeness::kSameRecords,
-                      SystemClock().monotonic_ms());
+                      SystemClock().monotonic_ms(), batch.known_pieces);
   if (counts) batch.found.reset();
   if (is_refused) demand_new_epoch(batch.sought, answer);
   return !is_refused;
@@ -334,8 +342,11 @@ Result<EncryptedWrite::Step, std::string> EncryptedWrite::take_response(ByteView
     if (answers[index]->error_code == protocol::wire(ErrorCode::kDuplicateSequenceNumber))
       answers[index]->error_code = protocol::wire(ErrorCode::kOutOfOrderSequenceNumber);
   }
-  if (answered_ms_ == 0) answered_ms_ = SystemClock().monotonic_ms();
+  const std::int64_t now_ms = SystemClock().monotonic_ms();
+  signs().note_wait(now_ms - searching_since_ms_.value_or(now_ms));
+  searching_since_ms_ = now_ms;
   if (searches(answers, resume)) return Step{Step::Kind::kWaits};
+  searching_since_ms_.reset();
   if (!merged_) merged_ = *decoded;
   protocol::ProduceResponse& merged = merged_->message;
   merged.throttle_time_ms = response.throttle_time_ms;  // the broker has enforced the earlier ones

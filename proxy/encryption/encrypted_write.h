@@ -86,7 +86,8 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
     bool is_whole = true;                 // in the current request
     std::int32_t sent = 0;                // records in the current request; 0 after the last one
     std::optional<Attempt> attempt;       // from its first answer on, if it is checked
-    bool is_new = false;  // a check has shown that of one of its pieces, and so of all later ones
+    bool is_new = false;             // a check has shown that of one of its pieces, and so of all later ones
+    std::uint32_t known_pieces = 0;  // see DuplicateSigns
     StoredRecords stored;
     // Another thread sets these while searches_ counts the batch.
     std::optional<Found> found;
@@ -125,7 +126,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   std::int16_t version_ = 0;
   std::size_t held_bytes_ = 0;
   bool is_silent_ = false, awaits_replicas_ = false, is_changed_ = false;
-  std::int64_t answered_ms_ = 0;  // when the first response arrived
+  std::optional<std::int64_t> searching_since_ms_;
   std::atomic<int> searches_ = 0;
   std::atomic<std::int32_t> leader_ = -1;  // of the acknowledged partitions, once a check has found it
   Framed<protocol::RequestHeader, protocol::ProduceRequest> request_;  // without topics

@@ -240,6 +240,21 @@ def test_only_the_first_batch_of_a_partition_is_read_back(broker, start, name, t
         assert produce(client, name, numbered(3, 100, producer)) == [(TIMED_OUT, -1)]
 
 
+def test_a_hanging_log_delays_each_partition_once(broker, start, name, tmp_path, stack):
+    faults = "faults: [Fetch delay=6000]"
+    proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
+    with named(proxy.address, "kgo") as client:
+        topics = [name, name + "-other"]
+        for topic in topics:
+            create(client, topic, configs={"message.timestamp.type": "LogAppendTime"})
+        producer = new_producer(client)
+        for sequence in range(2):
+            begun = time.monotonic()
+            for topic in topics:
+                assert produce(client, topic, numbered(sequence, 1, producer)) == [(0, sequence)]
+        assert time.monotonic() - begun < 4
+
+
 def test_small_batches_pass_while_the_log_is_out_of_reach(broker, start, name, tmp_path, stack):
     faults = "faults: [Fetch error=KAFKA_STORAGE_ERROR]"
     proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
@@ -288,14 +303,16 @@ def test_no_retry_counts_after_a_reuse(broker, start, name, fault, outcomes, tmp
         assert [error for error, _ in produce(client, name, *batches)] == outcomes
 
 
-def test_sequences_that_are_reused_on_an_earlier_connection_are_refused(proxy, name):
+@pytest.mark.parametrize("is_split", [True, False])
+def test_sequences_that_are_reused_on_an_earlier_connection_are_refused(proxy, name, is_split):
     settings = {**SMALL, "message.timestamp.type": "LogAppendTime", "cleanup.policy": "compact"}
     with named(proxy.address, "kgo") as earlier, named(proxy.address, "kgo") as later:
         create(earlier, name, configs=settings)
         producer = new_producer(earlier)
         assert produce(earlier, name, numbered(0, 1, producer)) == [(0, 0)]
         assert produce(later, name, numbered(1, 100, producer, 20)) == [(INVALID_RECORD, -1)]
-        assert produce(earlier, name, numbered(1, 100, producer, shift=5000)) == [(OUT_OF_ORDER, -1)]
+        count = 100 if is_split else len(stored(proxy, name)) - 1  # as many as the piece has
+        assert produce(earlier, name, numbered(1, count, producer, shift=5000)) == [(OUT_OF_ORDER, -1)]
 
 
 @pytest.mark.parametrize("clock", CLOCKS)
