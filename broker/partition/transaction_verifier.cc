@@ -98,10 +98,10 @@ void TransactionVerifier::answered(std::shared_ptr<Pending> pending,
   ASSERT(results.size() == pending->asked.size());
   for (std::size_t i = 0; i < results.size(); ++i) {
     // As a follower, the log may have been truncated and lost the guard. The append would then end the
-    // producer.
-    const bool has_moved =
-        pending->writes[pending->asked[i]].partition->leader_epoch() != pending->leader_epochs[i];
-    const ErrorCode error = has_moved ? ErrorCode::kNotLeaderOrFollower : results[i].second;
+    // producer, and a refusal would make the client's next batch fail.
+    if (pending->writes[pending->asked[i]].partition->leader_epoch() != pending->leader_epochs[i])
+      return ask(std::move(pending));
+    const ErrorCode error = results[i].second;
     completing |= error == ErrorCode::kConcurrentTransactions;
     pending->verdicts[pending->asked[i]].error = known_to_client(error, question.support);
   }

@@ -199,7 +199,7 @@ TEST_F(TxnOffsetCommit, FailsIfAMarkerIsWrittenDuringVerification) {
   EXPECT_EQ(commit_error_of(fetched(true).error_code), ErrorCode::kNone);
 }
 
-TEST_F(TxnOffsetCommit, IsRepeatedIfTheLeaderHasChangedDuringItsVerification) {
+TEST_F(TxnOffsetCommit, IsVerifiedAgainIfTheLeaderEpochHasChangedMeanwhile) {
   gate.hold = true;
   const auto parked = caller.send(request_of(5), kAdding);
   const std::int32_t number = groups->partition_for("g");
@@ -208,8 +208,11 @@ TEST_F(TxnOffsetCommit, IsRepeatedIfTheLeaderHasChangedDuringItsVerification) {
   image.partition_epoch += 2;
   (*world.partitions->find(kGroupMetadataTopic, number))->apply(image);
   gate.answer(ErrorCode::kNone);
+  ASSERT_EQ(gate.waiting.size(), 1u);
+  gate.answer(ErrorCode::kInvalidProducerEpoch);
   const auto response = dispatch::testing::Caller::decode<TxnOffsetCommitResponse>(*parked, kAdding);
-  EXPECT_EQ(commit_error_of(response.topics.at(0).partitions.at(0).error_code), ErrorCode::kNotCoordinator);
+  EXPECT_EQ(commit_error_of(response.topics.at(0).partitions.at(0).error_code),
+            ErrorCode::kInvalidProducerEpoch);
   EXPECT_EQ(offsets_log().log_end_offset(), 0);
 }
 
