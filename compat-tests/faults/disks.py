@@ -1,5 +1,6 @@
 """A small file system for one node, and the ways in which it fails. Needs a mount namespace."""
 import contextlib
+import ctypes
 import fcntl
 import os
 import random
@@ -13,6 +14,7 @@ SIZE = "512m"
 MAKE = {"ext4": "mkfs.ext4 -q -m 0 -b 4096 -J size=8 -E nodiscard,assume_storage_prezeroed=1",
         "xfs": "mkfs.xfs -q -K"}
 SHUTDOWN, WITHOUT_LOG_FLUSH = 0x8004587D, 2  # an ioctl of both file systems, and its flag
+WRITE_AND_WAIT = 6  # flags of sync_file_range, which leaves the file system's journal alone
 
 
 class Disk:
@@ -99,6 +101,18 @@ class ImageDisk(Disk):
 
     def free(self) -> None:
         (self.root / "filler").write_bytes(b"")  # A power cut may have removed it.
+
+    def fail_write_back(self) -> None:
+        """The device loses the unsynced records, as a thin volume without space does. Another program's sync
+        then gets the error."""
+        used = shutil.disk_usage(self.medium).used
+        subprocess.run(["mount", "-o", f"remount,size={used}", self.medium], check=True)
+        for segment in self.data.glob("*/*.log"):
+            with segment.open("rb") as opened:
+                whole = ctypes.c_long(0)
+                ctypes.CDLL(None).sync_file_range(opened.fileno(), whole, whole, WRITE_AND_WAIT)
+        subprocess.run(["mount", "-o", f"remount,size={SIZE}", self.medium], check=True)
+        assert subprocess.run(["sync", "--file-system", self.root], check=False).returncode != 0
 
     def lose_power(self, dice: random.Random) -> None:
         """The node must be down. The kernel may write any file at any time, so some get synced first. Then

@@ -10,6 +10,10 @@ namespace {
 
 const Logger checkpoints_logger("storage.LogManager");
 
+bool is_in(const Log& log, const LogDirectory& directory) {
+  return parent_path(log.directory()) == parent_path(join_path(directory.path(), "log"));
+}
+
 }  // namespace
 
 bool LogCheckpoints::syncs_together(const LogDirectory& directory, std::size_t logs) const {
@@ -32,10 +36,11 @@ void LogCheckpoints::flush_together(LogDirectory& directory, FunctionRef<bool(co
     return log->recovery_point() >= log->log_end_offset() || !is_wanted(*log);
   });
   if (!syncs_together(directory, logs.size())) return;
-  const MutexLock lock(mutex_);
+  // A log may move at any time. The flush itself notices a move after its beginning.
   std::vector<std::pair<Log*, LogFlusher::JointFlush>> begun;
   for (const auto& log : logs)
-    if (const auto flush = log->flusher().begin_joint_flush()) begun.emplace_back(log.get(), *flush);
+    if (const auto flush = log->flusher().begin_joint_flush(); flush && is_in(*log, directory))
+      begun.emplace_back(log.get(), *flush);
   if (begun.empty() || !sync_file_system(directory)) return;
   for (const auto& [log, flush] : begun) log->flusher().end_joint_flush(flush);
 }
@@ -49,8 +54,11 @@ void LogCheckpoints::sync_new_partitions(LogDirectory& directory) {
       if (log_dirs_.failed(directory, log->folder().sync_metadata())) return;
     return;
   }
-  if (sync_file_system(directory))
-    for (const auto& log : created) log->folder().metadata_was_synced();
+  if (!sync_file_system(directory)) return;
+  for (const auto& log : created) {
+    const MutexLock flusher(log->locks().flusher());  // which a move holds
+    if (is_in(*log, directory)) log->folder().metadata_was_synced();
+  }
 }
 
 void LogCheckpoints::write_recovery_points(LogDirectory& directory) {
@@ -132,8 +140,10 @@ StorageResult<void> LogCheckpoints::forget(LogDirectory& directory, const TopicP
 // Returns true if all logs of the directory are completely on disk.
 bool LogCheckpoints::close_logs(LogDirectory& directory) {
   const auto logs = table_.logs_in(directory);
-  const auto changed = std::count_if(logs.begin(), logs.end(),
-                                     [](const auto& log) { return log->flusher().has_unsynced_data(); });
+  const auto changed = std::count_if(logs.begin(), logs.end(), [](const auto& log) {
+    const MutexLock writer(log->locks().writer());
+    return log->segment_list().is_touched() || log->flusher().has_unsynced_data();
+  });
   const bool sync_all = syncs_together(directory, static_cast<std::size_t>(changed));
   for (const auto& log : logs)
     if (auto done = log->close(!sync_all); !done) {

@@ -12,6 +12,7 @@
 #include "storage/directories/log_move.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/partition_metadata.h"
+#include "storage/recovery/cached_pages.h"
 #include "storage/recovery/log_loader.h"
 #include "storage/recovery/stored_logs.h"
 
@@ -309,6 +310,8 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
   if (!config) config = plan.default_config;
   LogOpenOptions options = offsets->options_of(partition, directory->was_clean);
   options.recovery_threads = config_.recovery_threads_per_directory;
+  if (directory->journal->has(partition))
+    drop_cached_pages(files_, join_path(directory->path(), name), options.recovery_point);
   auto log = open_and_replay(*directory, partition, name, std::move(config), options);
   if (!log) {
     manager_logger.error("Cannot load ", name, " from ", directory->path(), ": ", log.error().to_string());

@@ -144,6 +144,9 @@ bool ReservedFileSystem::refill(const std::string& directory, std::size_t logs, 
 bool ReservedFileSystem::has_reserve_for(const std::string& directory, std::size_t logs) {
   if (config_.bytes == 0 || reserve_of(directory) == nullptr) return false;
   const std::int64_t needed = static_cast<std::int64_t>(logs) * kReservePerLogBytes;
+  // The reserve gets at most half of the free space.
+  if (const auto space = files_.disk_space(directory); space && needed > space->usable_bytes / 2)
+    return false;
   return needed <= (config_.bytes > 0 ? config_.bytes : fitting_reserve(files_, directory, needed));
 }
 

@@ -214,15 +214,44 @@ class ReopeningFile final : public File {
   const bool syncs_;
 };
 
+// Owns the descriptor of a folder's lock. syncfs reports a failed write-back once to each descriptor that was
+// open at that time, but to a new one only if no other has got the error. So all syncs use this descriptor.
+class LockedFolder {
+ public:
+  LockedFolder(std::string path, int fd) : path_(std::move(path)), fd_(fd) {}
+  ~LockedFolder() { ::close(fd_); }
+  LockedFolder(const LockedFolder&) = delete;
+
+  bool contains(const std::string& path) const {
+    return path == path_ || path.starts_with(join_path(path_, ""));
+  }
+  bool is_on(dev_t device) const {
+    struct stat state{};
+    return ::fstat(fd_, &state) == 0 && state.st_dev == device;
+  }
+  // The error stays, because the data of any caller may be lost.
+  IoResult<void> sync_all() {
+    const MutexLock lock(mutex_);
+    if (error_ == 0 && ::syncfs(fd_) != 0) error_ = errno;
+    if (error_ != 0) return failed("writing back any file of the disk of", path_, error_);
+    return {};
+  }
+
+ private:
+  const std::string path_;
+  const int fd_;
+  Mutex mutex_;
+  int error_ GUARDED_BY(mutex_) = 0;
+};
+
 // A POSIX record lock on the whole file, as Java's FileChannel takes it. Closing any descriptor of the file
 // in this process releases it, so the process must not open the file a second time.
 class PosixLock final : public FileLock {
  public:
-  explicit PosixLock(int fd) : fd_(fd) {}
-  ~PosixLock() override { ::close(fd_); }
+  explicit PosixLock(std::shared_ptr<LockedFolder> folder) : folder_(std::move(folder)) {}
 
  private:
-  const int fd_;
+  const std::shared_ptr<LockedFolder> folder_;
 };
 
 class PosixFileSystem final : public FileSystem {
@@ -318,6 +347,17 @@ class PosixFileSystem final : public FileSystem {
                           [](int fd) { return ::fsync(fd) == 0 || is_unsupported(errno) ? 0 : -1; });
   }
   IoResult<void> sync_all(const std::string& path) override {
+    if (!syncs_) return {};
+    struct stat own{}, other{};
+    if (::stat(path.c_str(), &own) != 0) return failed("looking at", path);
+    const auto entries = list(path);
+    if (!entries) return std::unexpected(entries.error());
+    // The folder of a partition may be a link to another disk.
+    for (const DirectoryEntry& entry : *entries)
+      if (const std::string folder = join_path(path, entry.name);
+          entry.is_directory && ::stat(folder.c_str(), &other) == 0 && other.st_dev != own.st_dev)
+        if (auto done = sync_each_file(folder); !done && !done.error().is_not_found()) return done;
+    if (const auto locked = locked_folder_of(path, own.st_dev)) return locked->sync_all();
     return with_directory(path, [](int fd) { return ::syncfs(fd); });
   }
   bool is_shared(const std::string& path) override {
@@ -337,7 +377,11 @@ class PosixFileSystem final : public FileSystem {
       ::close(fd);
       return failed("locking", path, code);
     }
-    return std::make_unique<PosixLock>(fd);
+    auto folder = std::make_shared<LockedFolder>(parent_path(path), fd);
+    const MutexLock lock(mutex_);
+    std::erase_if(locked_, [](const auto& one) { return one.expired(); });
+    locked_.push_back(folder);
+    return std::make_unique<PosixLock>(std::move(folder));
   }
 
   IoResult<DiskSpace> disk_space(const std::string& path) override {
@@ -365,6 +409,25 @@ class PosixFileSystem final : public FileSystem {
   }
 
  private:
+  IoResult<void> sync_each_file(const std::string& folder) {
+    const auto entries = list(folder);
+    if (!entries) return std::unexpected(entries.error());
+    for (const DirectoryEntry& entry : *entries) {
+      if (entry.is_directory || entry.name == ".lock") continue;  // see PosixLock
+      const auto file = open(join_path(folder, entry.name), OpenMode::kRead);
+      auto done = file ? (*file)->sync() : std::unexpected(file.error());
+      if (!done && !done.error().is_not_found()) return done;
+    }
+    return sync_directory(folder);
+  }
+
+  std::shared_ptr<LockedFolder> locked_folder_of(const std::string& path, dev_t device) {
+    const MutexLock lock(mutex_);
+    for (const auto& one : locked_)
+      if (auto folder = one.lock(); folder && folder->contains(path) && folder->is_on(device)) return folder;
+    return nullptr;
+  }
+
   // In the order of their opening, so that all renames lock them in one order.
   std::vector<std::shared_ptr<ReopeningFile>> users_of(const std::string& path) {
     std::vector<std::shared_ptr<ReopeningFile>> users;
@@ -413,6 +476,7 @@ class PosixFileSystem final : public FileSystem {
   const bool syncs_;
   Mutex mutex_;
   std::vector<std::weak_ptr<ReopeningFile>> reopening_ GUARDED_BY(mutex_);
+  std::vector<std::weak_ptr<LockedFolder>> locked_ GUARDED_BY(mutex_);
 };
 
 }  // namespace

@@ -150,6 +150,13 @@ TEST(Journal, CheckpointsAndStartsFlushManyLogsTogether) {
     }
 }
 
+TEST(Journal, AStopAfterACheckpointClosesManyLogsTogether) {
+  NewLogsDisk disk;
+  for (std::int32_t i = 0; i < 60; ++i) disk.commit(i);
+  disk.logs->checkpoint_recovery_points();
+  EXPECT_LE(disk.count_syncs([&] { disk.logs->shutdown(1); }), 20);
+}
+
 TEST(Journal, AJointFlushCoversNothingThatHappensAfterItsSync) {
   for (const bool truncates : {false, true}) {
     NewLogsDisk disk;
