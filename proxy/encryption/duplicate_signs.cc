@@ -1,16 +1,6 @@
 #include "proxy/encryption/duplicate_signs.h"
 
-#include <array>
-
 namespace barnabas::proxy {
-
-std::atomic<std::uint32_t>& pieces_of(const SoughtBatch& batch) {
-  static std::array<std::atomic<std::uint32_t>, 4096> counters;
-  const std::size_t producer = (static_cast<std::size_t>(batch.producer) * 0x9E37'79B9'7F4A'7C15) >> 52;
-  return counters[(producer + static_cast<std::size_t>(batch.partition) +
-                   std::hash<std::string>()(batch.topic)) %
-                  counters.size()];
-}
 
 const DuplicateSigns::Stream* DuplicateSigns::find(const SoughtBatch& batch) const {
   const auto found = streams_.find(std::tie(batch.producer, batch.partition, batch.topic));
@@ -23,23 +13,6 @@ DuplicateSigns::Stream& DuplicateSigns::stream_of(const SoughtBatch& batch) {
   Stream& stream = streams_[{batch.producer, batch.partition, batch.topic}];
   if (stream.epoch != batch.epoch) stream = {.epoch = batch.epoch};
   return stream;
-}
-
-bool DuplicateSigns::continues_append(const SoughtBatch& records, std::int64_t now_ms) const {
-  constexpr std::int64_t kMaxPauseMs = 5000;
-  const Stream* const stream = find(records);
-  return stream != nullptr && stream->next_sequence == records.sequence &&
-         now_ms - waited_ms_ - stream->appended_ms < kMaxPauseMs &&
-         stream->known_pieces == pieces_of(records);
-}
-
-void DuplicateSigns::note_answer(const SoughtBatch& records, bool is_new, std::int64_t now_ms,
-                                 std::uint32_t known_pieces) {
-  if (!is_new && find(records) == nullptr) return;
-  Stream& stream = stream_of(records);
-  stream.next_sequence = is_new ? sequence_after(records.sequence, records.count) : -1;
-  stream.appended_ms = now_ms - waited_ms_;
-  stream.known_pieces = known_pieces;
 }
 
 DuplicateSigns::Attempt DuplicateSigns::recall(const SoughtBatch& batch,
@@ -58,6 +31,15 @@ void DuplicateSigns::note_failure(const SoughtBatch& batch, std::size_t content)
   std::optional<Failure>& failure = stream_of(batch).failure;
   if (!failure || sequence_distance(failure->sequence, batch.sequence) < 0)
     failure = Failure{batch.sequence, batch.count, content};
+}
+
+void DuplicateSigns::note_check(const SoughtBatch& batch, bool is_new) {
+  if (!is_new || find(batch) != nullptr) stream_of(batch).may_be_behind = !is_new;
+}
+
+bool DuplicateSigns::may_be_behind(const SoughtBatch& batch) const {
+  const Stream* const stream = find(batch);
+  return stream != nullptr && stream->may_be_behind;
 }
 
 void DuplicateSigns::note_success(const SoughtBatch& batch) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/clock.h"
 #include "common/logging.h"
 #include "common/once_a_second.h"
 #include "proxy/encryption/size_limits.h"
@@ -78,17 +77,15 @@ void EncryptedWrite::begin(Message& request) {
       if (version_ >= kFirstWithIds && name.id != nullptr) batch.topic_id = *name.id;
       batch.plain = std::move(plan.plain);
       batch.splitting = plan.splitting;
-      if (plan.splitting == Splitting::kChecked) {
-        batch.whole = batch.piece = *payload;
-        batch.known_pieces = pieces_of(batch.sought);
-      }
+      if (plan.splitting == Splitting::kChecked) batch.whole = batch.piece = *payload;
       batch.has_limit = plan.limit.has_value();
       batch.has_create_time = plan.has_create_time;
       batch.sent = whole.count();
       if (!plan.is_cut) return;
       held_bytes_ += payload->size() + batch.plain.size();
       batch.cutter = std::make_unique<BatchCutter>(
-          *payload, plan.limit.value_or(SizeLimits::assumed_for(batch.plain.size())));
+          *payload, plan.limit.value_or(SizeLimits::assumed_for(batch.plain.size())),
+          plan.splitting == Splitting::kChecked);
       batch.stored =
           pieces_->take(batch.sought.topic, batch.sought.partition, records::BatchView(batch.plain));
       if (batch.stored.count > 0 || (plan.limit && payload->size() > *plan.limit))
@@ -116,11 +113,7 @@ Payload EncryptedWrite::next_piece(Batch& batch) {
   Payload piece = Payload::own(batch.cutter->cut(batch.stored.count));
   batch.is_whole = false;
   batch.sent = records::BatchView(piece.contiguous()).count();
-  if (batch.splitting == Splitting::kChecked) {
-    batch.piece = piece;
-    ++pieces_of(batch.sought);
-    ++batch.known_pieces;
-  }
+  if (batch.splitting == Splitting::kChecked) batch.piece = piece;
   return piece;
 }
 
@@ -145,15 +138,20 @@ EncryptedWrite::Attempt EncryptedWrite::attempt_of(const Batch& batch) const {
   });
 }
 
+bool EncryptedWrite::may_match_piece(const Batch& batch) const {
+  return !batch.is_whole || batch.has_create_time || BatchCutter::is_mark(batch.sent) ||
+         signs().may_be_behind(batch.sought);
+}
+
 // A broker gives the time of a duplicate even if the topic has no LogAppendTime, unless its records have
 // none.
 bool EncryptedWrite::may_be_duplicate(const Batch& batch, const Answer& answer) const {
   if (batch.splitting != Splitting::kChecked || answer.error_code != 0 || batch.is_new) return false;
   if (batch.attempt == Attempt::kReuse) return true;
   if (answer.log_append_time_ms < 0)
-    return !batch.is_whole && records::BatchView(batch.piece.contiguous()).max_timestamp() < 0;
-  return batch.has_create_time || !batch.is_whole ||
-         !signs().continues_append(batch.sought, SystemClock().monotonic_ms());
+    return (!batch.is_whole || BatchCutter::is_mark(batch.sent)) &&
+           records::BatchView(batch.piece.contiguous()).max_timestamp() < 0;
+  return may_match_piece(batch) || !batch.has_limit;  // Without its settings, it may have CreateTime.
 }
 
 bool EncryptedWrite::searches(const std::vector<Answer*>& answers, const Resume& resume) {
@@ -213,7 +211,7 @@ bool EncryptedWrite::passes_check(Batch& batch, Answer& answer) const {
   const bool is_acknowledged = answer.error_code == 0;
   const bool is_doubtful =
       batch.attempt == Attempt::kReuse || (!is_acknowledged && batch.attempt != Attempt::kRetry);
-  const bool is_likely_new = is_acknowledged && batch.is_whole && !batch.has_create_time && !is_doubtful;
+  const bool is_likely_new = is_acknowledged && !may_match_piece(batch) && !is_doubtful;
   const bool is_postponed = failure && may_pass(*failure) && !is_likely_new;
   const bool is_refused =
       !is_postponed && (failure == SearchFailure::kOtherRecords || (failure && is_doubtful) ||
@@ -221,10 +219,7 @@ bool EncryptedWrite::passes_check(Batch& batch, Answer& answer) const {
   const bool counts = is_acknowledged && !is_postponed && !is_refused;
   const std::optional<Likeness> likeness = std::exchange(batch.likeness, std::nullopt);
   batch.is_new |= counts && likeness == Likeness::kSameWrite;
-  const bool has_log_append_time = answer.log_append_time_ms >= 0 && !batch.has_create_time;
-  signs().note_answer(batch.sent_records(),
-                      counts && has_log_append_time && likeness != Likeness::kSameRecords,
-                      SystemClock().monotonic_ms(), batch.known_pieces);
+  if (batch.found) signs().note_check(batch.sought, counts && (failure || likeness == Likeness::kSameWrite));
   if (counts) batch.found.reset();
   if (is_refused) demand_new_epoch(batch.sought, answer);
   return !is_refused;
@@ -342,11 +337,7 @@ Result<EncryptedWrite::Step, std::string> EncryptedWrite::take_response(ByteView
     if (answers[index]->error_code == protocol::wire(ErrorCode::kDuplicateSequenceNumber))
       answers[index]->error_code = protocol::wire(ErrorCode::kOutOfOrderSequenceNumber);
   }
-  const std::int64_t now_ms = SystemClock().monotonic_ms();
-  signs().note_wait(now_ms - searching_since_ms_.value_or(now_ms));
-  searching_since_ms_ = now_ms;
   if (searches(answers, resume)) return Step{Step::Kind::kWaits};
-  searching_since_ms_.reset();
   if (!merged_) merged_ = *decoded;
   protocol::ProduceResponse& merged = merged_->message;
   merged.throttle_time_ms = response.throttle_time_ms;  // the broker has enforced the earlier ones

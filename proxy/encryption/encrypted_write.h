@@ -86,8 +86,7 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
     bool is_whole = true;                 // in the current request
     std::int32_t sent = 0;                // records in the current request; 0 after the last one
     std::optional<Attempt> attempt;       // from its first answer on, if it is checked
-    bool is_new = false;             // a check has shown that of one of its pieces, and so of all later ones
-    std::uint32_t known_pieces = 0;  // see DuplicateSigns
+    bool is_new = false;  // a check has shown that of one of its pieces, and so of all later ones
     StoredRecords stored;
     // Another thread sets these while searches_ counts the batch.
     std::optional<Found> found;
@@ -103,6 +102,8 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   // Begins the searches that the answers call for, and returns whether there are any.
   bool searches(const std::vector<Answer*>& answers, const Resume& resume);
   Attempt attempt_of(const Batch& batch) const;
+  // Whether an acknowledgement with an append time may be that of another batch's piece.
+  bool may_match_piece(const Batch& batch) const;
   bool may_be_duplicate(const Batch& batch, const Answer& answer) const;
   // Reads the acknowledged piece at `offset`, or else looks for the whole batch.
   void search(Batch& batch, std::optional<std::int64_t> offset, const Resume& resume);
@@ -126,7 +127,6 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
   std::int16_t version_ = 0;
   std::size_t held_bytes_ = 0;
   bool is_silent_ = false, awaits_replicas_ = false, is_changed_ = false;
-  std::optional<std::int64_t> searching_since_ms_;
   std::atomic<int> searches_ = 0;
   std::atomic<std::int32_t> leader_ = -1;  // of the acknowledged partitions, once a check has found it
   Framed<protocol::RequestHeader, protocol::ProduceRequest> request_;  // without topics

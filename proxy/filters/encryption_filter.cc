@@ -222,6 +222,15 @@ class EncryptionFilter final : public Filter {
       plan.splitting = kNeedsRights;
     plan.has_create_time = plan.splitting == kChecked && limits_->has_create_time(topic);
     plan.is_cut = is_cut && (plan.splitting == kFree || plan.splitting == kChecked);
+    if (plan.is_cut && plan.splitting == kChecked && !plan.has_create_time &&
+        !BatchCutter::allows_marks(batch, limit)) {
+      plan.is_cut = false;
+      if (batch.size_in_bytes() > limit && warning_.is_due())
+        encryption_logger.warn("An encrypted batch for ", topic,
+                               " is too large, and its records are too large for a safe split ",
+                               "unless the topic is known to have CreateTime. Use smaller batches or a "
+                               "larger max.message.bytes");
+    }
     if (plan.is_cut) plan.plain.assign(plain.begin(), plain.end());
     return plan;
   }

@@ -29,6 +29,28 @@ TEST(BatchCutterTest, PiecesFitAndContinueTheSequencesAcrossTheirWrap) {
   }
 }
 
+TEST(BatchCutterTest, EachMarkedPieceButTheLastHasAMarkAsItsCount) {
+  records::BatchBuilder builder{records::BatchOptions()};
+  for (int index = 0; index < 300; ++index) {
+    const Buffer value(static_cast<std::size_t>(index * 37 % 200));
+    builder.add(index % 3 == 1 ? INT64_MAX / 2 : 0, std::nullopt, ByteView(value));
+  }
+  const Payload batch = Payload::own(builder.build());
+  const records::BatchView whole(batch.contiguous());
+  EXPECT_FALSE(BatchCutter::allows_marks(whole, 900));
+  for (std::size_t limit = 1400; limit < 40'000; limit += 317) {
+    ASSERT_TRUE(BatchCutter::allows_marks(whole, limit));
+    BatchCutter cutter(batch, limit, /*marks=*/true);
+    for (std::int32_t first = 0; first < 300;) {
+      const Buffer bytes = cutter.cut(first);
+      const std::int32_t count = records::BatchView(bytes).count();
+      first += count;
+      EXPECT_LE(bytes.size(), limit);
+      EXPECT_TRUE(first == 300 || BatchCutter::is_mark(count)) << limit;
+    }
+  }
+}
+
 TEST(StoredRecordsTest, HaveNoOffsetAfterAnotherWriterCameBetween) {
   StoredRecords stored;
   stored.add({3, 10});

@@ -69,13 +69,13 @@ def numbers(first, count):
     return [b"%04d" % number for number in range(first, first + count)]
 
 
-def numbered(first, count, producer=-1, without_key=None, stamp=1, attributes=0, shift=0):
+def numbered(first, count, producer=-1, without_key=None, stamp=1, attributes=0, shift=0, width=4):
     """A batch whose values are its sequences plus `shift`."""
     rest = struct.pack(">hiqqqhii", attributes, count - 1, stamp, stamp + 1, producer,
                        -1 if producer < 0 else 0, -1 if producer < 0 else first, count)
     for index, value in enumerate(numbers(first + shift, count)):
         sized = b"\1" if index == without_key else b"\2k"
-        record = b"\0\2" + varint(index << 1) + sized + b"\x08" + value + b"\0"
+        record = b"\0\2" + varint(index << 1) + sized + varint(width << 1) + value.ljust(width) + b"\0"
         rest += varint(len(record) << 1) + record
     return struct.pack(">qiibI", 0, len(rest) + 9, -1, 2, crc32c(rest)) + rest
 
@@ -228,8 +228,8 @@ def test_a_writer_cannot_guess_stored_values(proxy, name):
             0, 0, OUT_OF_ORDER, OUT_OF_ORDER]
 
 
-def test_only_the_first_batch_of_a_partition_is_read_back(broker, start, name, tmp_path, stack):
-    faults = "faults: [Fetch delay=1 count=501, Fetch error=KAFKA_STORAGE_ERROR]"
+def test_only_batches_that_may_match_a_piece_are_read_back(broker, start, name, tmp_path, stack):
+    faults = "faults: [Fetch delay=1 count=1, Fetch error=KAFKA_STORAGE_ERROR]"
     proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
     with named(proxy.address, "kgo") as client:
         create(client, name, 500, configs={**SMALL, "message.timestamp.type": "LogAppendTime"})
@@ -238,21 +238,18 @@ def test_only_the_first_batch_of_a_partition_is_read_back(broker, start, name, t
             assert write_everywhere(client, name, 500, numbered(sequence, 1, producer)) == {(0, sequence)}
         assert produce(client, name, numbered(3, 100, producer)) == [(0, 3)]
         assert produce(client, name, numbered(3, 100, producer)) == [(TIMED_OUT, -1)]
+        assert produce(client, name, numbered(103, 7, producer)) == [(TIMED_OUT, -1)]
 
 
-def test_a_hanging_log_delays_each_partition_once(broker, start, name, tmp_path, stack):
-    faults = "faults: [Fetch delay=6000]"
-    proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
+@pytest.mark.parametrize("clock, error", [("CreateTime", 0), ("LogAppendTime", TOO_LARGE)])
+def test_large_records_are_split_only_with_create_time(proxy, name, clock, error):
     with named(proxy.address, "kgo") as client:
-        topics = [name, name + "-other"]
-        for topic in topics:
-            create(client, topic, configs={"message.timestamp.type": "LogAppendTime"})
-        producer = new_producer(client)
-        for sequence in range(2):
-            begun = time.monotonic()
-            for topic in topics:
-                assert produce(client, topic, numbered(sequence, 1, producer)) == [(0, sequence)]
-        assert time.monotonic() - begun < 4
+        create(client, name, configs={**SMALL, "message.timestamp.type": clock})
+        batch = numbered(0, 4, new_producer(client), width=450)
+        assert produce(client, name, batch)[0][0] == error
+    if error:
+        wait("the cause is logged", lambda: "too large for a safe split" in proxy.log())
+    assert len(stored(proxy, name)) == (0 if error else 4)
 
 
 def test_small_batches_pass_while_the_log_is_out_of_reach(broker, start, name, tmp_path, stack):
@@ -303,16 +300,37 @@ def test_no_retry_counts_after_a_reuse(broker, start, name, fault, outcomes, tmp
         assert [error for error, _ in produce(client, name, *batches)] == outcomes
 
 
-@pytest.mark.parametrize("is_split", [True, False])
-def test_sequences_that_are_reused_on_an_earlier_connection_are_refused(proxy, name, is_split):
+@pytest.mark.quick
+def test_sequences_that_are_reused_after_a_return_from_another_instance_are_refused(start, name):
     settings = {**SMALL, "message.timestamp.type": "LogAppendTime", "cleanup.policy": "compact"}
-    with named(proxy.address, "kgo") as earlier, named(proxy.address, "kgo") as later:
+    with named(start("first").address, "kgo") as earlier, named(start("second").address, "kgo") as later:
         create(earlier, name, configs=settings)
+        for count in [100, *range(1, 20)]:  # with the size of the first piece
+            producer = new_producer(earlier)
+            assert produce(earlier, name, numbered(0, 1, producer))[0][0] == 0
+            assert produce(later, name, numbered(1, 100, producer, 20)) == [(INVALID_RECORD, -1)]
+            assert produce(earlier, name, numbered(1, count, producer, shift=5000)) == [(OUT_OF_ORDER, -1)]
+
+
+def test_a_batch_after_a_reuse_does_not_stand_for_the_last_piece(start, name):
+    with named(start("first").address, "kgo") as earlier, named(start("second").address, "kgo") as later:
+        create(earlier, name, configs={**SMALL, "message.timestamp.type": "LogAppendTime"})
+        for cut in range(85, 100):  # with the start of the last piece
+            producer = new_producer(earlier)
+            assert produce(earlier, name, numbered(0, 100, producer))[0][0] == 0
+            others = numbered(0, cut, producer, shift=5000), numbered(cut, 100 - cut, producer, shift=5000)
+            assert produce(later, name, *others) == [(OUT_OF_ORDER, -1)] * 2, cut
+
+
+@pytest.mark.parametrize("before", [[(0, 14, 0)], [(0, 3, 5000), (3, 11, 5000)]], ids=["repeated", "refused"])
+def test_a_producer_that_is_behind_the_log_is_checked(start, name, before):
+    with named(start("first").address, "kgo") as earlier, named(start("second").address, "kgo") as later:
+        create(earlier, name, configs={**SMALL, "message.timestamp.type": "LogAppendTime"})
         producer = new_producer(earlier)
-        assert produce(earlier, name, numbered(0, 1, producer)) == [(0, 0)]
-        assert produce(later, name, numbered(1, 100, producer, 20)) == [(INVALID_RECORD, -1)]
-        count = 100 if is_split else len(stored(proxy, name)) - 1  # as many as the piece has
-        assert produce(earlier, name, numbered(1, count, producer, shift=5000)) == [(OUT_OF_ORDER, -1)]
+        assert produce(earlier, name, numbered(0, 24, producer)) == [(0, 0)]  # in pieces of 7, 7 and 10
+        for first, count, shift in before:
+            produce(later, name, numbered(first, count, producer, shift=shift))
+        assert produce(later, name, numbered(14, 10, producer, shift=5000)) == [(OUT_OF_ORDER, -1)]
 
 
 @pytest.mark.parametrize("clock", CLOCKS)
@@ -341,7 +359,7 @@ def test_the_broker_decides_if_the_log_cannot_be_read(broker, start, name, clock
 @pytest.mark.parametrize("readers", ["", "decrypt: [principal=User:other]"])
 def test_two_proxies_in_a_row_store_each_record_once(broker, start, name, clock, readers):
     with named(start("outer", upstream=start("inner", readers)).address, "kgo") as client:
-        create(client, name, configs={**SMALL, "message.timestamp.type": clock})
+        create(client, name, configs={"max.message.bytes": "2500", "message.timestamp.type": clock})
         producer = new_producer(client)
         batches = [numbered(*one, producer) for one in ((0, 1), (0, 1), (1, 100), (101, 1))]
         assert produce(client, name, *batches) == [(0, 0), (0, 0), (0, 1), (0, 101)]
@@ -437,7 +455,7 @@ def test_aborted_pieces_do_not_stand_for_new_records(broker, start, name, bad, c
         producer.end(False)
         producer.client = after
         producer.begin()
-        sizes = [aborted] if case == "failed lookup" else [100, *range(1, 20)]  # with the first piece's
+        sizes = [7] if case == "failed lookup" else [100, *range(1, 20)]  # with the first piece's
         if case == "open":
             assert producer.write(aborted, 1)["ErrorCode"] == 0  # a later batch has overtaken the first
         for count in sizes:
