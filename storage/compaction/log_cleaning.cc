@@ -115,6 +115,7 @@ StorageResult<bool> LogCleaning::map_segment(Segment& segment, CleanedTransactio
   if (!*begin) return true;
   auto file = segment.file();
   if (!file) return read_failure(segment, file.error());
+  const std::int64_t active_base = plan_.view.segments.back()->base_offset();
   ChunkReader reader(**file, (*begin)->position, segment.size(), limits_.io_bytes, chunk_);
   for (;;) {
     const auto run = reader.next();
@@ -126,6 +127,10 @@ StorageResult<bool> LogCleaning::map_segment(Segment& segment, CleanedTransactio
     records::BatchSplitter splitter(*run);
     records::BatchView batch;
     while (splitter.next(batch) == records::SplitOutcome::kBatch) {
+      // The CRC does not cover the offset. A wrong one would extend the cleaning to the active segment.
+      if (batch.base_offset() < segment.base_offset() || batch.base_offset() >= active_base ||
+          batch.last_offset() >= active_base)
+        return corrupt(segment.base_offset(), "it or a later batch has an offset outside of its segment");
       const auto more = map_batch(batch, transactions);
       if (!more || !*more) return more;
     }
