@@ -361,6 +361,8 @@ Mishaps::Ending Mishaps::failed_write(Host& host) {
   disk.changes_until_error = dice_.between(1, 60);
   disk.error = dice_.pick({EIO, ENOSPC});
   host.excuse(std::strerror(disk.error));
+  // A segment that a check cannot open counts as damaged, as on a failed disk.
+  if (disk.error == EIO) host.expect_damage(disk.path + ": Input/output error");
   return [this, &disk, &host] {
     disk.changes_until_error = 0;
     if (host.has_offline_directory()) shut_down(host)();
