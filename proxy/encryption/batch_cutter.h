@@ -17,7 +17,7 @@ class BatchCutter {
   // unless too few fit.
   BatchCutter(Payload batch, std::size_t limit_bytes, bool marks = false);
 
-  // The marks are 7, 15, 31 and so on. Few whole batches have such a count.
+  // The marks are 7, 15, 31 and so on. Whole batches with such a count need a check, too.
   static bool is_mark(std::int32_t count) {
     return count >= kLeastMark && std::has_single_bit(static_cast<std::uint32_t>(count) + 1);
   }
