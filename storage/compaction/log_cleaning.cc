@@ -115,7 +115,7 @@ StorageResult<bool> LogCleaning::map_segment(Segment& segment, CleanedTransactio
   if (!*begin) return true;
   auto file = segment.file();
   if (!file) return read_failure(segment, file.error());
-  const std::int64_t active_base = plan_.view.segments.back()->base_offset();
+  begin_offsets_of(segment);
   ChunkReader reader(**file, (*begin)->position, segment.size(), limits_.io_bytes, chunk_);
   for (;;) {
     const auto run = reader.next();
@@ -127,10 +127,7 @@ StorageResult<bool> LogCleaning::map_segment(Segment& segment, CleanedTransactio
     records::BatchSplitter splitter(*run);
     records::BatchView batch;
     while (splitter.next(batch) == records::SplitOutcome::kBatch) {
-      // The CRC does not cover the offset. A wrong one would extend the cleaning to the active segment.
-      if (batch.base_offset() < segment.base_offset() || batch.base_offset() >= active_base ||
-          batch.last_offset() >= active_base)
-        return corrupt(segment.base_offset(), "it or a later batch has an offset outside of its segment");
+      if (auto sound = check_offsets(batch); !sound) return std::unexpected(sound.error());
       const auto more = map_batch(batch, transactions);
       if (!more || !*more) return more;
     }
@@ -250,13 +247,13 @@ StorageResult<void> LogCleaning::clean_segment(Segment& segment, BatchFilter& fi
   auto file = segment.file();
   if (!file) return read_failure(segment, file.error());
   ChunkReader reader(**file, 0, segment.size(), limits_.io_bytes, chunk_);
-  offsets_sum_ = 0;
+  begin_offsets_of(segment);
   for (;;) {
     const auto run = reader.next();
     if (!run) return read_failure(segment, run.error());
     // The result would have a sum that fits the damage. A check of the last batch compares the sums, too.
     if (run->empty() && segment.offsets_sum().value_or(offsets_sum_) != offsets_sum_)
-      return corrupt(last_offset_, "it or an earlier batch has another offset than it had");
+      return corrupt(next_offset_ - 1, "it or an earlier batch has another offset than it had");
     if (run->empty()) return {};
     report_.bytes_read += static_cast<std::int64_t>(run->size());
     const std::int64_t before = output.bytes();
@@ -271,10 +268,9 @@ StorageResult<void> LogCleaning::clean_run(ByteView run, BatchFilter& filter,
   records::BatchSplitter splitter(run);
   records::BatchView batch;
   while (splitter.next(batch) == records::SplitOutcome::kBatch) {
-    if (batch.base_offset() < plan_.first_dirty && !batch.crc_is_valid())
-      return corrupt(batch.base_offset(), "its CRC is wrong");
-    last_offset_ = batch.last_offset();
-    offsets_sum_ += static_cast<std::uint32_t>(last_offset_);
+    if (auto sound = check_offsets(batch); !sound) return sound;
+    const bool was_mapped = batch.base_offset() >= plan_.first_dirty && batch.last_offset() < report_.end;
+    if (!was_mapped && !batch.crc_is_valid()) return corrupt(batch.base_offset(), "its CRC is wrong");
     const auto fate = filter.filter(batch);
     if (!fate) return corrupt(batch.base_offset(), fate.error());
     StorageResult<void> added;
@@ -295,6 +291,24 @@ StorageResult<void> LogCleaning::clean_run(ByteView run, BatchFilter& filter,
       if (auto done = output.add_aborted(entry); !done) return done;
   }
   return output.write();
+}
+
+void LogCleaning::begin_offsets_of(const Segment& segment) {
+  offsets_sum_ = 0;
+  next_offset_ = segment.base_offset();
+  const auto next = std::ranges::upper_bound(plan_.view.segments, next_offset_, {}, &Segment::base_offset);
+  segment_end_ = next == plan_.view.segments.end() ? next_offset_ : (*next)->base_offset();
+}
+
+// The CRC does not cover the offset. A wrong one would remove the record that really has it, or extend the
+// cleaning to the active segment.
+StorageResult<void> LogCleaning::check_offsets(const records::BatchView& batch) {
+  if (batch.base_offset() < next_offset_ || batch.base_offset() >= segment_end_ ||
+      batch.last_offset() >= segment_end_)
+    return corrupt(std::min(next_offset_, segment_end_ - 1), "it or a neighbor has an offset out of order");
+  next_offset_ = batch.next_offset();
+  offsets_sum_ += static_cast<std::uint32_t>(batch.last_offset());
+  return {};
 }
 
 StorageResult<void> LogCleaning::proceed(std::int64_t bytes) {

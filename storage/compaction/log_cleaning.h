@@ -78,6 +78,8 @@ class LogCleaning {
                                     CleanedOutput& output);
   StorageResult<void> clean_run(ByteView run, BatchFilter& filter, CleanedTransactions& transactions,
                                 CleanedOutput& output);
+  void begin_offsets_of(const Segment& segment);
+  StorageResult<void> check_offsets(const records::BatchView& batch);
   StorageResult<void> proceed(std::int64_t bytes);
   std::unexpected<StorageError> read_failure(const Segment& segment, const IoError& error) const;
   std::unexpected<StorageError> corrupt(std::int64_t offset, std::string_view why) const;
@@ -103,7 +105,8 @@ class LogCleaning {
   std::int64_t rewritten_in_group_ = 0;
   std::int64_t gone_in_group_ = 0;
   std::uint32_t offsets_sum_ = 0;  // of the batches that were read from the current segment
-  std::int64_t last_offset_ = 0;   // of the last of them
+  std::int64_t next_offset_ = 0;   // after the last of them
+  std::int64_t segment_end_ = 0;   // the base offset of the next segment
   // The replacement in progress. Its data is in members, not in the task: if std::async cannot create a
   // thread, it has already moved the task's data away, and finish_exchange() runs the task.
   SegmentRun exchanged_group_;

@@ -377,6 +377,31 @@ TEST_F(Compaction, DamageStopsCleaningBeforeReplacement) {
   EXPECT_EQ(*files.content(path), bytes);
 }
 
+// The CRC does not cover the offset, and the segments of Apache Kafka have no sum of their offsets.
+TEST_F(Compaction, ADamagedOffsetStopsCleaningBeforeAnyRecordIsRemoved) {
+  for (const char* key : {"a", "b", "c", "d", "e", "f", "g", "h"}) add(keyed(key, "old"));
+  roll();
+  for (const char* key : {"a", "i", "j", "k"}) add(keyed(key, "new"));
+  roll();
+  add(keyed("l", "new"));
+  const auto first = log->cleaning_view().segments.front();
+  const Buffer intact = *files.content(first->path(".log"));
+  const std::string before = picture(*log);
+  for (const int offset : {5, 10, 12, 100}) {
+    for (const CompactionOptions& options : {CompactionOptions(), {.first_dirty = 8}, {.key_bytes = 100}}) {
+      Buffer bytes = intact;
+      bytes[7] = static_cast<std::uint8_t>(offset);
+      ASSERT_TRUE(first->file().value()->write_at(0, bytes));
+      first->set_offsets_sum(std::nullopt);
+      const auto report = compact(*log, options);
+      ASSERT_FALSE(report) << offset << " from " << options.first_dirty << ": " << picture(*log);
+      EXPECT_EQ(report.error().code, StorageErrorCode::kCorruptRecord);
+      ASSERT_TRUE(first->file().value()->write_at(0, intact));
+      ASSERT_EQ(picture(*log), before);
+    }
+  }
+}
+
 TEST_F(Compaction, TruncationStopsCleaning) {
   for (int i = 0; i < 10; ++i) add(keyed("a", std::to_string(i)));
   roll();
