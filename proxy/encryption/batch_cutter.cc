@@ -44,6 +44,13 @@ bool BatchCutter::allows_marks(const records::BatchView& batch, std::size_t limi
   return true;
 }
 
+bool BatchCutter::has_all_timestamps(const records::BatchView& batch) {
+  records::BatchRecords walk(batch);
+  while (walk.next() != nullptr)
+    if (walk.timestamp() < 0) return false;
+  return true;
+}
+
 std::int32_t BatchCutter::most_records_from(std::int32_t first) const {
   std::size_t bytes = records::kBatchHeaderBytes;
   std::int32_t mark = INT32_MAX;

@@ -23,6 +23,7 @@ class BatchCutter {
   }
   // Whether enough records for a mark fit into a piece, wherever it begins.
   static bool allows_marks(const records::BatchView& batch, std::size_t limit_bytes);
+  static bool has_all_timestamps(const records::BatchView& batch);
 
   // The piece from the record with this index on, which must exist. Only a
   // piece with one record can exceed the limit.

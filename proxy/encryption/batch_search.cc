@@ -60,6 +60,7 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
     done_(unexpected(may_pass ? SearchFailure::kTemporary : SearchFailure::kLasting));
   }
 
+  void fail_as_gone() { done_(unexpected(SearchFailure::kGone)); }
   void fail_as_other() { done_(unexpected(SearchFailure::kOtherRecords)); }
 
   // The first of `items`. Null if the search has failed instead.
@@ -161,6 +162,10 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
   }
 
   void take_records(const protocol::FetchResponse& response) {
+    bool is_deleted = false;
+    response.for_each_error(
+        [&](std::int16_t code) { is_deleted |= code == wire(protocol::ErrorCode::kOffsetOutOfRange); });
+    if (is_deleted && known_offset_) return fail_as_gone();
     const auto* partition = partition_in(response.responses);
     if (partition == nullptr) return;
     const std::int64_t asked = next_;
@@ -192,7 +197,7 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
           {piece.last_offset_delta() + 1, piece.base_offset(), is_stamped ? piece.max_timestamp() : -1});
       found.batches.push_back(std::move(bytes));
     }
-    if (known_offset_ && found.records.count != batch_.count) return fail(false);
+    if (known_offset_ && found.records.count != batch_.count) return fail_as_gone();
     done_(std::move(found));
   }
 

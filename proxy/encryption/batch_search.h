@@ -48,6 +48,7 @@ enum class SearchFailure : std::uint8_t {
   kNoContact,
   kTemporary,
   kLasting,
+  kGone,         // the acknowledged records were deleted
   kOtherRecords  // have these sequences, for example those of an ended transaction
 };
 

@@ -33,13 +33,13 @@ void DuplicateSigns::note_failure(const SoughtBatch& batch, std::size_t content)
     failure = Failure{batch.sequence, batch.count, content};
 }
 
-void DuplicateSigns::note_check(const SoughtBatch& batch, bool is_new) {
-  if (!is_new || find(batch) != nullptr) stream_of(batch).may_be_behind = !is_new;
+void DuplicateSigns::note_uncut_end(const SoughtBatch& batch) {
+  stream_of(batch).after_uncut_end = sequence_after(batch.sequence, batch.count);
 }
 
-bool DuplicateSigns::may_be_behind(const SoughtBatch& batch) const {
+bool DuplicateSigns::follows_uncut_end(const SoughtBatch& batch) const {
   const Stream* const stream = find(batch);
-  return stream != nullptr && stream->may_be_behind;
+  return stream != nullptr && stream->after_uncut_end == batch.sequence;
 }
 
 void DuplicateSigns::note_success(const SoughtBatch& batch) {

@@ -23,9 +23,9 @@ class DuplicateSigns {
   void note_failure(const SoughtBatch& batch, std::size_t content);
   void note_success(const SoughtBatch& batch);
 
-  // Until a check shows a new append, the log may have later sequences, such as those of a last piece.
-  void note_check(const SoughtBatch& batch, bool is_new);
-  bool may_be_behind(const SoughtBatch& batch) const;
+  // No stored batch was split after the last record of this one, so the next batch matches no last piece.
+  void note_uncut_end(const SoughtBatch& batch);
+  bool follows_uncut_end(const SoughtBatch& batch) const;
 
  private:
   struct Failure {
@@ -34,7 +34,7 @@ class DuplicateSigns {
   };
   struct Stream {
     std::int16_t epoch = -1;
-    bool may_be_behind = false;
+    std::int32_t after_uncut_end = -1;  // a sequence
     std::optional<Failure> failure = std::nullopt;
   };
 

@@ -140,17 +140,14 @@ EncryptedWrite::Attempt EncryptedWrite::attempt_of(const Batch& batch) const {
 
 bool EncryptedWrite::may_match_piece(const Batch& batch) const {
   return !batch.is_whole || batch.has_create_time || BatchCutter::is_mark(batch.sent) ||
-         signs().may_be_behind(batch.sought);
+         !signs().follows_uncut_end(batch.sought);
 }
 
-// A broker gives the time of a duplicate even if the topic has no LogAppendTime, unless its records have
-// none.
+// A broker gives the time of a duplicate even if the topic has no LogAppendTime, and each piece has a time.
 bool EncryptedWrite::may_be_duplicate(const Batch& batch, const Answer& answer) const {
   if (batch.splitting != Splitting::kChecked || answer.error_code != 0 || batch.is_new) return false;
   if (batch.attempt == Attempt::kReuse) return true;
-  if (answer.log_append_time_ms < 0)
-    return (!batch.is_whole || BatchCutter::is_mark(batch.sent)) &&
-           records::BatchView(batch.piece.contiguous()).max_timestamp() < 0;
+  if (answer.log_append_time_ms < 0) return false;
   return may_match_piece(batch) || !batch.has_limit;  // Without its settings, it may have CreateTime.
 }
 
@@ -192,6 +189,7 @@ void EncryptedWrite::search(Batch& batch, std::optional<std::int64_t> offset, co
     check_->compare(sent, std::move(found->batches), [&batch, end, records = found->records](Likeness is) {
       if (is == Likeness::kUnknown) return end(unexpected(SearchFailure::kTemporary));
       if (is == Likeness::kUnreadable) return end(unexpected(SearchFailure::kLasting));
+      if (is == Likeness::kGone) return end(unexpected(SearchFailure::kGone));
       if (is == Likeness::kOther) return end(unexpected(SearchFailure::kOtherRecords));
       batch.likeness = is;
       end(records);
@@ -203,14 +201,15 @@ void EncryptedWrite::search(Batch& batch, std::optional<std::int64_t> offset, co
     search_batch(*own_client_, batch.sought, done);
 }
 
-// If the log cannot be read, an acknowledgement counts unless the connection has seen other pieces stay
-// behind. The client repeats pieces and known duplicates if that may pass.
+// If the log may not be read, an acknowledgement counts unless the connection has seen other pieces stay
+// behind. The client repeats pieces and known duplicates if the cause may pass.
 bool EncryptedWrite::passes_check(Batch& batch, Answer& answer) const {
   const std::optional<SearchFailure> failure =
       batch.found && !*batch.found ? std::optional(batch.found->error()) : std::nullopt;
   const bool is_acknowledged = answer.error_code == 0;
   const bool is_doubtful =
-      batch.attempt == Attempt::kReuse || (!is_acknowledged && batch.attempt != Attempt::kRetry);
+      batch.attempt == Attempt::kReuse ||
+      ((!is_acknowledged || failure == SearchFailure::kGone) && batch.attempt != Attempt::kRetry);
   const bool is_likely_new = is_acknowledged && !may_match_piece(batch) && !is_doubtful;
   const bool is_postponed = failure && may_pass(*failure) && !is_likely_new;
   const bool is_refused =
@@ -219,7 +218,9 @@ bool EncryptedWrite::passes_check(Batch& batch, Answer& answer) const {
   const bool counts = is_acknowledged && !is_postponed && !is_refused;
   const std::optional<Likeness> likeness = std::exchange(batch.likeness, std::nullopt);
   batch.is_new |= counts && likeness == Likeness::kSameWrite;
-  if (batch.found) signs().note_check(batch.sought, counts && (failure || likeness == Likeness::kSameWrite));
+  // Only with LogAppendTime does each cut follow a mark.
+  batch.has_uncut_end = counts && !batch.has_create_time && answer.log_append_time_ms >= 0 &&
+                        (batch.is_new || !BatchCutter::is_mark(batch.sent));
   if (counts) batch.found.reset();
   if (is_refused) demand_new_epoch(batch.sought, answer);
   return !is_refused;
@@ -285,6 +286,7 @@ void EncryptedWrite::note_end(const Batch& batch, const Answer& answer) const {
       signs().note_success(batch.sought);
     else if (!batch.is_whole && (batch.stored.count > 0 || may_follow_append(code)))
       signs().note_failure(batch.sought, hash_of_content(records::BatchView(batch.plain)));
+    if (code == ErrorCode::kNone && batch.has_uncut_end) signs().note_uncut_end(batch.sought);
   }
   if (batch.is_whole || batch.sought.producer >= 0 || code == ErrorCode::kNone) return;
   // A retry may skip only pieces that outlast their leader, in a topic that still exists.

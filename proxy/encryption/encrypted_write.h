@@ -86,7 +86,8 @@ class EncryptedWrite : public std::enable_shared_from_this<EncryptedWrite> {
     bool is_whole = true;                 // in the current request
     std::int32_t sent = 0;                // records in the current request; 0 after the last one
     std::optional<Attempt> attempt;       // from its first answer on, if it is checked
-    bool is_new = false;  // a check has shown that of one of its pieces, and so of all later ones
+    bool is_new = false;         // a check has shown that of one of its pieces, and so of all later ones
+    bool has_uncut_end = false;  // as in DuplicateSigns, for the piece that was answered last
     StoredRecords stored;
     // Another thread sets these while searches_ counts the batch.
     std::optional<Found> found;

@@ -45,7 +45,7 @@ Likeness likeness_of(const records::BatchView& sent, const std::vector<Buffer>& 
     }
     if (walk.fault() != records::RecordFault::kNone) return Likeness::kUnreadable;
   }
-  if (!has_compared) return Likeness::kUnreadable;
+  if (!has_compared) return Likeness::kGone;
   if (has_other_ciphertext) return Likeness::kSameRecords;
   return has_own_ciphertext ? Likeness::kSameWrite : Likeness::kSameBytes;
 }

@@ -20,7 +20,8 @@ enum class Likeness : std::uint8_t {
   kSameBytes,    // either of these, because the records have no values
   kOther,
   kUnknown,    // a key is not available at the moment
-  kUnreadable  // the stored records are gone, or have a key that this proxy lacks
+  kGone,       // a compaction has removed all stored records
+  kUnreadable  // the stored records have a key that this proxy lacks
 };
 
 // Any thread. Its comparisons keep it alive.

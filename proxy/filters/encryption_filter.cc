@@ -64,6 +64,14 @@ EncryptedWrite::Splitting splitting_for(const FilterContext& context, const reco
   return is_librdkafka && !keeps_epoch(context, batch) ? kFree : kChecked;
 }
 
+// Empty if the duplicates of the batch's pieces could be recognized.
+std::string_view obstacle_to_checks(const records::BatchView& batch, std::size_t limit,
+                                    bool has_create_time) {
+  if (!BatchCutter::has_all_timestamps(batch)) return "a safe split needs a timestamp in each record";
+  if (has_create_time || BatchCutter::allows_marks(batch, limit)) return {};
+  return "its records are too large for a safe split unless the topic is known to have CreateTime";
+}
+
 class EncryptionFilter final : public Filter {
  public:
   EncryptionFilter(const FilterSettings& settings, TopicLookup& topics, std::shared_ptr<KeyRing> ring,
@@ -222,14 +230,12 @@ class EncryptionFilter final : public Filter {
       plan.splitting = kNeedsRights;
     plan.has_create_time = plan.splitting == kChecked && limits_->has_create_time(topic);
     plan.is_cut = is_cut && (plan.splitting == kFree || plan.splitting == kChecked);
-    if (plan.is_cut && plan.splitting == kChecked && !plan.has_create_time &&
-        !BatchCutter::allows_marks(batch, limit)) {
-      plan.is_cut = false;
-      if (batch.size_in_bytes() > limit && warning_.is_due())
-        encryption_logger.warn("An encrypted batch for ", topic,
-                               " is too large, and its records are too large for a safe split ",
-                               "unless the topic is known to have CreateTime. Use smaller batches or a "
-                               "larger max.message.bytes");
+    if (plan.is_cut && plan.splitting == kChecked) {
+      const std::string_view obstacle = obstacle_to_checks(batch, limit, plan.has_create_time);
+      plan.is_cut = obstacle.empty();
+      if (!plan.is_cut && batch.size_in_bytes() > limit && warning_.is_due())
+        encryption_logger.warn("An encrypted batch for ", topic, " is too large, and ", obstacle,
+                               ". Use smaller batches or a larger max.message.bytes");
     }
     if (plan.is_cut) plan.plain.assign(plain.begin(), plain.end());
     return plan;

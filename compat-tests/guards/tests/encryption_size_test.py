@@ -229,16 +229,56 @@ def test_a_writer_cannot_guess_stored_values(proxy, name):
 
 
 def test_only_batches_that_may_match_a_piece_are_read_back(broker, start, name, tmp_path, stack):
-    faults = "faults: [Fetch delay=1 count=1, Fetch error=KAFKA_STORAGE_ERROR]"
+    faults = "faults: [Fetch delay=1 count=101, Fetch error=KAFKA_STORAGE_ERROR]"
     proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
     with named(proxy.address, "kgo") as client:
-        create(client, name, 500, configs={**SMALL, "message.timestamp.type": "LogAppendTime"})
+        create(client, name, 100, configs={**SMALL, "message.timestamp.type": "LogAppendTime"})
         producer = new_producer(client)
-        for sequence in range(3):
-            assert write_everywhere(client, name, 500, numbered(sequence, 1, producer)) == {(0, sequence)}
+        for sequence in range(3):  # Only the first batch of each partition is read.
+            assert write_everywhere(client, name, 100, numbered(sequence, 1, producer)) == {(0, sequence)}
         assert produce(client, name, numbered(3, 100, producer)) == [(0, 3)]
         assert produce(client, name, numbered(3, 100, producer)) == [(TIMED_OUT, -1)]
         assert produce(client, name, numbered(103, 7, producer)) == [(TIMED_OUT, -1)]
+
+
+def test_pieces_without_timestamps_are_not_written(proxy, name):
+    with named(proxy.address, "kgo") as client:
+        create(client, name, configs=SMALL)
+        assert produce(client, name, numbered(0, 100, new_producer(client), stamp=-2)) == [(TOO_LARGE, -1)]
+    wait("the cause is logged", lambda: "needs a timestamp" in proxy.log())
+    assert not stored(proxy, name)
+
+
+@pytest.mark.parametrize("clock", CLOCKS)
+def test_deleted_pieces_do_not_stand_for_other_values(proxy, name, clock):
+    with named(proxy.address, "kgo") as earlier, named(proxy.address, "kgo") as later:
+        create(earlier, name, configs={**SMALL, "message.timestamp.type": clock})
+        producer = new_producer(earlier)
+        assert produce(earlier, name, numbered(0, 24, producer)) == [(0, 0)]
+        partitions = [{"PartitionIndex": 0, "Offset": 24}]
+        succeed(earlier, "DeleteRecords", {"Topics": [{"Name": name, "Partitions": partitions}]}, 2)
+        assert produce(later, name, numbered(0, 7, producer, shift=5000)) == [(OUT_OF_ORDER, -1)]
+
+
+@pytest.mark.quick
+def test_the_first_batch_of_a_connection_does_not_stand_for_a_last_piece(proxy, name):
+    with named(proxy.address, "kgo") as earlier, named(proxy.address, "kgo") as later:
+        create(earlier, name, configs={**SMALL, "message.timestamp.type": "LogAppendTime"})
+        producer = new_producer(earlier)
+        assert produce(earlier, name, numbered(0, 24, producer)) == [(0, 0)]  # in pieces of 7, 7 and 10
+        assert produce(later, name, numbered(14, 10, producer, shift=5000)) == [(OUT_OF_ORDER, -1)]
+
+
+def test_pieces_from_before_log_append_time_do_not_stand_for_other_values(start, name):
+    with named(start("first").address, "kgo") as earlier:
+        create(earlier, name, configs=SMALL)
+        producer = new_producer(earlier)
+        assert produce(earlier, name, numbered(0, 4, producer, width=450)) == [(0, 0)]  # 3 and 1
+        change = {"Name": "message.timestamp.type", "ConfigOperation": 0, "Value": "LogAppendTime"}
+        resource = {"ResourceType": 2, "ResourceName": name, "Configs": [change]}
+        succeed(earlier, "IncrementalAlterConfigs", {"Resources": [resource]}, 1)
+    with named(start("second").address, "kgo") as later:
+        assert produce(later, name, numbered(0, 3, producer, shift=5000)) == [(OUT_OF_ORDER, -1)]
 
 
 @pytest.mark.parametrize("clock, error", [("CreateTime", 0), ("LogAppendTime", TOO_LARGE)])
@@ -253,11 +293,12 @@ def test_large_records_are_split_only_with_create_time(proxy, name, clock, error
 
 
 def test_small_batches_pass_while_the_log_is_out_of_reach(broker, start, name, tmp_path, stack):
-    faults = "faults: [Fetch error=KAFKA_STORAGE_ERROR]"
+    faults = "faults: [Fetch delay=1 count=1, Fetch error=KAFKA_STORAGE_ERROR]"
     proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
     with named(proxy.address, "kgo") as client:
         create(client, name, configs={"message.timestamp.type": "LogAppendTime"})
-        assert produce(client, name, numbered(0, 1, new_producer(client))) == [(0, 0)]
+        producer = new_producer(client)
+        assert produce(client, name, numbered(0, 1, producer), numbered(1, 1, producer)) == [(0, 0), (0, 1)]
 
 
 def test_sequences_that_are_reused_at_once_on_another_connection_are_refused(proxy, name):
