@@ -7,6 +7,7 @@
 #include "common/assert.h"
 #include "common/hashing/crc32c.h"
 #include "common/strings/text.h"
+#include "storage/log/cut_point.h"
 #include "storage/log/partition_folder.h"
 #include "storage/log/producer_loader.h"
 #include "storage/log/remote_tier.h"
@@ -832,17 +833,16 @@ StorageResult<void> Log::truncate_segments(std::int64_t offset) {
   if (auto done = segment_list_.remove(std::vector<SegmentPtr>(above, segments.end()), *config()); !done)
     return done;
   active.set_durable(false);
-  const auto found = active.find(offset, active.size());
-  if (!found) return folder_.fatal_failure(found.error());
+  const auto cut = find_cut_point(active, offset, log_end_offset());
+  if (!cut) return folder_.fatal_failure(cut.error());
   const std::int64_t before = active.size();
   // Without a batch to remove, the indexes may still have entries of records that were lost.
-  const FoundBatch first = found->value_or(FoundBatch{.position = before, .base_offset = offset});
-  if (auto done = active.truncate(first.base_offset, first.position); !done)
+  if (auto done = active.truncate(cut->offset, cut->position); !done)
     return folder_.fatal_failure(done.error());
   segment_list_.subtract_bytes(before - active.size());
   const auto found_end = active.find_end();
   if (!found_end) return folder_.fatal_failure(found_end.error());
-  const std::int64_t records_end = std::min(found_end->value_or(offset), offset);
+  const std::int64_t records_end = cut->damage ? offset : std::min(found_end->value_or(offset), offset);
   {
     const MutexLock state(locks_.state());
     segment_list_.forget_positions();
@@ -857,6 +857,7 @@ StorageResult<void> Log::truncate_segments(std::int64_t offset) {
     update_stable_offset();
   }
   folder_.report_change();
+  if (cut->damage) suspect(*cut->damage);
   // After a power loss, the removed records must not return beside those that follow.
   if (auto done = folder_.sync_metadata_locked(); !done) return done;
   if (auto done = active.files().sync_log(); !done) return folder_.sync_failure(done.error());

@@ -57,6 +57,31 @@ TEST_F(LogCut, DeleteRecordsMovesTheStartUpToTheWatermarkOnly) {
   EXPECT_EQ(all_offsets(*log), range(5, 12));
 }
 
+TEST_F(LogCut, TruncationDoesNotTakeADamagedOffsetForAGap) {
+  const std::size_t size = make_batch({}).size();
+  for (const int damaged : {3, 10, 11}) {
+    for (const std::int64_t wrong : {1, 11, 12, 259}) {
+      if (damaged == wrong) continue;
+      SCOPED_TRACE(testing::Message() << damaged << " has become " << wrong);
+      SimulatedFileSystem own_files;
+      LogHarness own(own_files);
+      std::optional<std::int64_t> suspected;
+      own.environment.on_suspicion = [&](const auto&, std::int64_t offset) { suspected = offset; };
+      const auto cut = own.open().value();
+      for (int i = 0; i < 13; ++i) ASSERT_TRUE(append(*cut, make_batch({})));
+      Buffer field(8);
+      store_be(field.data(), wrong);
+      const auto position = static_cast<std::int64_t>(size) * damaged;
+      ASSERT_TRUE(cut->segment_list().copy().front()->file().value()->write_at(position, field));
+      ASSERT_TRUE(cut->truncate_to(11));
+      EXPECT_EQ(cut->segments().size(), 1u);
+      EXPECT_EQ(cut->segment_list().copy().front()->size(), 11 * size);
+      EXPECT_EQ(cut->log_end_offset(), 11);
+      EXPECT_EQ(suspected, damaged < 11 ? std::optional<std::int64_t>(damaged) : std::nullopt);
+    }
+  }
+}
+
 TEST_F(LogCut, TruncationToTheEndForgetsEpochsWithoutRecords) {
   fill(1);
   ASSERT_TRUE(log->assign_epoch(3));
