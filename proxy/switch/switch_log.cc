@@ -65,16 +65,18 @@ bool SwitchLog::claim(SwitchRecord& record) const {
   return is_own;
 }
 
-void SwitchLog::confirm(const Mark& mark, const std::function<void()>& confirmed) const {
+void SwitchLog::ask_witnesses(const Mark& mark,
+                              const std::function<void(std::int32_t, std::int64_t)>& take) const {
   const client::Requester requester(cluster_, WriteGate::kLease);
-  const auto on_end = [confirmed, end = mark.end](const Result<client::FoundOffsets, client::Error>& found) {
-    if (found && found->at(switch_partition()).value_or(-1) == end) confirmed();
-  };
-  const auto on_topics = [confirmed](const Result<client::ClusterTopics, client::Error>& found) {
-    if (found && !found->topics.empty() && found->topics.front().error == ErrorCode::kUnknownTopicOrPartition)
-      confirmed();
-  };
   for (const std::int32_t broker : mark.brokers) {
+    const auto on_end = [take, broker](const Result<client::FoundOffsets, client::Error>& found) {
+      if (found && found->at(switch_partition())) take(broker, *found->at(switch_partition()));
+    };
+    const auto on_topics = [take, broker](const Result<client::ClusterTopics, client::Error>& found) {
+      if (!found || found->topics.empty()) return;
+      if (found->topics.front().error == ErrorCode::kUnknownTopicOrPartition) take(broker, -1);
+      if (found->topics.front().error == ErrorCode::kNone) take(broker, 0);
+    };
     if (mark.end)
       requester.admin().run(client::list_log_ends({{switch_partition(), broker}}), on_end);
     else
@@ -83,8 +85,43 @@ void SwitchLog::confirm(const Mark& mark, const std::function<void()>& confirmed
   }
 }
 
+void SwitchLog::confirm(const Mark& mark, const std::function<void()>& confirmed) const {
+  ask_witnesses(mark, [confirmed, known = mark.end.value_or(-1)](std::int32_t, std::int64_t end) {
+    if (end == known) confirmed();
+  });
+}
+
+// A broker that has lost its controller goes on to answer with its old metadata and its old replica. So each
+// read also asks the witnesses, without waiting for them, and the next one turns to a witness that knows
+// more.
+void SwitchLog::choose_source() {
+  {
+    const MutexLock lock(reports_->mutex);
+    if (std::exchange(reports_->end, -1) > mark().end.value_or(-1)) source_ = reports_->broker;
+  }
+  if (witnesses_.size() < 2) return;
+  ask_witnesses(mark(), [reports = reports_](std::int32_t broker, std::int64_t end) {
+    const MutexLock lock(reports->mutex);
+    if (end <= reports->end) return;
+    reports->end = end;
+    reports->broker = broker;
+  });
+}
+
 SwitchLog::Outcome SwitchLog::read() {
-  const auto found = client::Requester(cluster_, WriteGate::kLease)
+  choose_source();
+  Outcome done = read_from_source();
+  if (done || !source_) return done;
+  // The witnesses are those of the newer metadata, so they come before any other broker.
+  const auto failed = std::ranges::find(witnesses_, *source_);
+  const auto next = failed == witnesses_.end() ? witnesses_.begin() : std::next(failed);
+  source_ = next == witnesses_.end() ? std::nullopt : std::optional(*next);
+  return done;
+}
+
+SwitchLog::Outcome SwitchLog::read_from_source() {
+  const client::Requester requester(cluster_, WriteGate::kLease);
+  const auto found = (source_ ? requester.at(*source_) : requester)
                          .call(client::find_brokers_and_topics({std::string(kSwitchTopic)}));
   if (!found) return unexpected(found.error());
   if (found->topics.empty()) return client::refusal(ErrorCode::kLeaderNotAvailable);
@@ -132,7 +169,10 @@ Result<std::int64_t, client::Error> SwitchLog::find_end(const client::Partition&
     const auto ends = client::Requester(cluster_, WriteGate::kLease)
                           .call(client::list_log_ends({{switch_partition(), replica}}));
     end = ends ? ends->at(switch_partition()) : unexpected(ends.error());
-    if (end) break;
+    if (end) {
+      source_ = replica;  // Any other broker might know less.
+      break;
+    }
     silent_replica_ = replica;
   }
   return end;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "client/admin/topics.h"
 #include "client/cluster.h"
 #include "client/leaders.h"
+#include "common/mutex.h"
 #include "proxy/switch/switch_record.h"
 
 namespace barnabas::proxy {
@@ -59,6 +61,17 @@ class SwitchLog {
   Outcome try_writing();
 
  private:
+  // The longest log that a witness has reported since the last read().
+  struct Reports {
+    Mutex mutex;
+    std::int64_t end GUARDED_BY(mutex) = -1;
+    std::int32_t broker GUARDED_BY(mutex) = -1;
+  };
+
+  // Calls back with each broker's end of the log. That is -1 without a topic, and 0 if the mark has none.
+  void ask_witnesses(const Mark& mark, const std::function<void(std::int32_t, std::int64_t)>& take) const;
+  void choose_source();
+  Outcome read_from_source();
   Result<std::int64_t, client::Error> find_end(const client::Partition& partition);
   void rewind(std::int64_t start);
   bool claim(SwitchRecord& record) const;
@@ -72,6 +85,8 @@ class SwitchLog {
   bool has_foreign_records_ = false;
   std::string identity_;
   client::Brokers witnesses_;
+  const std::shared_ptr<Reports> reports_ = std::make_shared<Reports>();
+  std::optional<std::int32_t> source_;  // of the metadata; none: any broker
   std::size_t brokers_ = 0;
   client::Leader leader_;
   std::int32_t silent_replica_ = -1;

@@ -8,7 +8,7 @@ from confluent_kafka import Consumer, Producer
 
 from harness import calls
 from harness.broker import Broker, write_properties
-from harness.nodes import CLUSTER_ID, new_nodes, start_all
+from harness.nodes import CLUSTER_ID, join, new_nodes, start_all
 from harness.secured import Security
 from harness.waiting import eventually, throughout, wait
 from proxy.manual import ProxyWithFile
@@ -261,6 +261,46 @@ def test_a_frozen_broker_and_a_dead_target_leave_no_gap(tmp_path, stack, new, wa
         throughout("it keeps it", lambda: proxy.course()["lease"], 4)
         node.resume()
         throughout("it still keeps it", lambda: proxy.course()["lease"], 1)
+
+
+@pytest.mark.parametrize("replicas", ["", "1:2:3"])
+def test_a_broker_without_a_controller_does_not_hide_a_hold(tmp_path, stack, new, replicas):
+    controller, later = Broker(tmp_path / "controller"), Broker(tmp_path / "unused").address
+    controller.become_controller(9)
+    same = {"barnabas.cluster.id": CLUSTER_ID, "broker.session.timeout.ms": 3000,
+            "broker.heartbeat.interval.ms": 300}
+    controller.change({**same, "controller.quorum.voters": f"9@{controller.address}"})
+    stack.enter_context(controller)
+    brokers = [Broker(tmp_path / f"broker-{node}", same) for node in (1, 2, 3)]
+    for node, broker in enumerate(brokers, 1):
+        join(broker, node, "")
+        broker.change({"controller.quorum.bootstrap.servers": controller.address + f",{later}" * (node > 1)})
+        stack.callback(broker.start().kill)
+
+    def known():
+        return sorted(one["NodeId"] for one in calls.metadata(brokers[1].address)["Brokers"])
+
+    eventually("all have joined", lambda: known() == [1, 2, 3])
+    if replicas:
+        brokers[0].tool(f"topics --create --topic {TOPIC} --replica-assignment {replicas}")
+    for broker in brokers[1:]:
+        broker.stop()
+    beside = stack.enter_context(Switch(tmp_path / "beside", brokers[0].address, new.address))
+    for broker in brokers[1:]:
+        broker.start()
+    eventually("all are in sync", lambda: known() == [1, 2, 3] and all(
+        len(one["IsrNodes"]) == 3 for one in calls.partitions(brokers[0].address).values()))
+    controller.stop()
+    controller.controller_port = int(later.split(":")[1])  # The first broker does not know this port.
+    controller.port, controller.address = controller.controller_port, later
+    controller.change({"listeners": f"CONTROLLER://{later}", "controller.quorum.voters": f"9@{later}"})
+    controller.start()
+    eventually("the first broker is fenced", lambda: known() == [2, 3])
+    holder = stack.enter_context(Switch(tmp_path / "holder", brokers[1].address, new.address))
+    holder.call("PUT", "hold?on=true")
+    wait("the other instance holds, too", lambda: beside.course()["writes"] == "held", 10)
+    holder.call("PUT", "hold?on=false")
+    wait("it goes on", lambda: beside.course()["writes"] == "open" and beside.course()["lease"], 10)
 
 
 def test_a_topic_that_a_client_has_created_keeps_the_records(instance, old):
