@@ -138,6 +138,12 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
     ask_offset(-1, &BatchSearch::take_end);
   }
 
+  // A former leader may also lack the records because its log ends before them.
+  void take_later_start(const protocol::ListOffsetsResponse& response) {
+    if (const auto* partition = partition_in(response.topics))
+      partition->offset > next_ ? fail_as_gone() : fail(true);
+  }
+
   void take_end(const protocol::ListOffsetsResponse& response) {
     const auto* partition = partition_in(response.topics);
     if (partition == nullptr) return;
@@ -162,10 +168,10 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
   }
 
   void take_records(const protocol::FetchResponse& response) {
-    bool is_deleted = false;
+    bool is_outside = false;
     response.for_each_error(
-        [&](std::int16_t code) { is_deleted |= code == wire(protocol::ErrorCode::kOffsetOutOfRange); });
-    if (is_deleted && known_offset_) return fail_as_gone();
+        [&](std::int16_t code) { is_outside |= code == wire(protocol::ErrorCode::kOffsetOutOfRange); });
+    if (is_outside && known_offset_) return ask_offset(-2, &BatchSearch::take_later_start);
     const auto* partition = partition_in(response.responses);
     if (partition == nullptr) return;
     const std::int64_t asked = next_;

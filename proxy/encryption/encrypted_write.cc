@@ -207,9 +207,8 @@ bool EncryptedWrite::passes_check(Batch& batch, Answer& answer) const {
   const std::optional<SearchFailure> failure =
       batch.found && !*batch.found ? std::optional(batch.found->error()) : std::nullopt;
   const bool is_acknowledged = answer.error_code == 0;
-  const bool is_doubtful =
-      batch.attempt == Attempt::kReuse ||
-      ((!is_acknowledged || failure == SearchFailure::kGone) && batch.attempt != Attempt::kRetry);
+  const bool is_doubtful = batch.attempt == Attempt::kReuse || failure == SearchFailure::kGone ||
+                           (!is_acknowledged && batch.attempt != Attempt::kRetry);
   const bool is_likely_new = is_acknowledged && !may_match_piece(batch) && !is_doubtful;
   const bool is_postponed = failure && may_pass(*failure) && !is_likely_new;
   const bool is_refused =
@@ -218,9 +217,9 @@ bool EncryptedWrite::passes_check(Batch& batch, Answer& answer) const {
   const bool counts = is_acknowledged && !is_postponed && !is_refused;
   const std::optional<Likeness> likeness = std::exchange(batch.likeness, std::nullopt);
   batch.is_new |= counts && likeness == Likeness::kSameWrite;
-  // Only with LogAppendTime does each cut follow a mark.
+  // Only with LogAppendTime does each cut follow a mark. A duplicate may be from before the topic had it.
   batch.has_uncut_end = counts && !batch.has_create_time && answer.log_append_time_ms >= 0 &&
-                        (batch.is_new || !BatchCutter::is_mark(batch.sent));
+                        (batch.is_new || (!likeness && !BatchCutter::is_mark(batch.sent)));
   if (counts) batch.found.reset();
   if (is_refused) demand_new_epoch(batch.sought, answer);
   return !is_refused;

@@ -250,14 +250,17 @@ def test_pieces_without_timestamps_are_not_written(proxy, name):
 
 
 @pytest.mark.parametrize("clock", CLOCKS)
-def test_deleted_pieces_do_not_stand_for_other_values(proxy, name, clock):
-    with named(proxy.address, "kgo") as earlier, named(proxy.address, "kgo") as later:
+def test_deleted_pieces_do_not_stand_for_other_values(broker, start, name, clock, tmp_path, stack):
+    faults = "faults: [Fetch error=KAFKA_STORAGE_ERROR count=1]"
+    proxy = start("first", upstream=stack.enter_context(Guard(tmp_path / "faults", broker.address, faults)))
+    with named(proxy.address, "kgo") as later, named(start("second").address, "kgo") as earlier:
         create(earlier, name, configs={**SMALL, "message.timestamp.type": clock})
         producer = new_producer(earlier)
         assert produce(earlier, name, numbered(0, 24, producer)) == [(0, 0)]
         partitions = [{"PartitionIndex": 0, "Offset": 24}]
         succeed(earlier, "DeleteRecords", {"Topics": [{"Name": name, "Partitions": partitions}]}, 2)
-        assert produce(later, name, numbered(0, 7, producer, shift=5000)) == [(OUT_OF_ORDER, -1)]
+        other = numbered(0, 24, producer, shift=5000)
+        assert produce(later, name, other, other) == [(TIMED_OUT, -1), (OUT_OF_ORDER, -1)]
 
 
 @pytest.mark.quick
@@ -269,16 +272,20 @@ def test_the_first_batch_of_a_connection_does_not_stand_for_a_last_piece(proxy, 
         assert produce(later, name, numbered(14, 10, producer, shift=5000)) == [(OUT_OF_ORDER, -1)]
 
 
-def test_pieces_from_before_log_append_time_do_not_stand_for_other_values(start, name):
+@pytest.mark.parametrize("is_repeated", [False, True])
+def test_pieces_from_before_log_append_time_do_not_stand_for_other_values(start, name, is_repeated):
     with named(start("first").address, "kgo") as earlier:
         create(earlier, name, configs=SMALL)
         producer = new_producer(earlier)
-        assert produce(earlier, name, numbered(0, 4, producer, width=450)) == [(0, 0)]  # 3 and 1
+        batches = numbered(0, 1, producer), numbered(1, 4, producer, width=450)  # in pieces of 3 and 1
+        assert produce(earlier, name, *batches) == [(0, 0), (0, 1)]
         change = {"Name": "message.timestamp.type", "ConfigOperation": 0, "Value": "LogAppendTime"}
         resource = {"ResourceType": 2, "ResourceName": name, "Configs": [change]}
         succeed(earlier, "IncrementalAlterConfigs", {"Resources": [resource]}, 1)
     with named(start("second").address, "kgo") as later:
-        assert produce(later, name, numbered(0, 3, producer, shift=5000)) == [(OUT_OF_ORDER, -1)]
+        if is_repeated:
+            assert produce(later, name, batches[0]) == [(0, 0)]
+        assert produce(later, name, numbered(1, 3, producer, shift=5000)) == [(OUT_OF_ORDER, -1)]
 
 
 @pytest.mark.parametrize("clock, error", [("CreateTime", 0), ("LogAppendTime", TOO_LARGE)])
