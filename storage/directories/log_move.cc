@@ -6,6 +6,7 @@
 #include "storage/damage/log_repair.h"
 #include "storage/log/partition_folder.h"
 #include "storage/log/segment.h"
+#include "storage/log/sound_batches.h"
 
 namespace barnabas::storage {
 namespace {
@@ -37,26 +38,45 @@ StorageResult<void> cut_to_common(const Log& log, Log& copy) {
   }
 }
 
-// At least one batch, if there is any; the last one may be cut.
+// The batches from `offset` on. The scan begins before them, because only its neighbors show that the offset
+// of a batch is damaged. The copy would take that for a gap.
+StorageResult<Buffer> read_sound(const Log& log, const Segment& segment, std::int64_t size,
+                                 std::int64_t offset, std::int64_t end_offset, std::int64_t max_bytes) {
+  const auto start = segment.position_before(offset - 1);
+  if (!start) return std::unexpected(log.folder().report_io_error(start.error()));
+  const auto file = segment.file();
+  if (!file) return std::unexpected(log.folder().report_io_error(file.error()));
+  SoundBatches batches(**file, {std::min(*start, size), size, segment.base_offset(), end_offset});
+  Buffer bytes;
+  while (batches.next_offset() < end_offset) {
+    const auto batch = batches.next();
+    if (!batch) return std::unexpected(log.folder().report_io_error(batch.error()));
+    if (const auto& skipped = batches.skipped(); skipped && skipped->end_offset > offset) {
+      log.suspect(skipped->offset);
+      return fail(StorageErrorCode::kCorruptRecord,
+                  concat("the batch at offset ", skipped->offset, " of ", log.partition(), " is damaged"));
+    }
+    if (*batch == nullptr) break;
+    if ((*batch)->next_offset() <= offset) continue;
+    const ByteView whole = (*batch)->bytes();
+    if (!bytes.empty() && std::ssize(bytes) + std::ssize(whole) > max_bytes) break;
+    bytes.insert(bytes.end(), whole.begin(), whole.end());
+  }
+  return bytes;
+}
+
+// At least one batch, if there is any.
 StorageResult<Buffer> read_from(const Log& log, std::int64_t offset, std::int64_t max_bytes) {
+  const std::int64_t log_end = log.log_end_offset();  // first, because an append publishes its size before it
   const auto segments = log.segment_list().copy();
-  auto segment =
-      std::upper_bound(segments.begin(), segments.end(), offset,
-                       [](std::int64_t at, const SegmentPtr& one) { return at < one->base_offset(); });
-  if (segment != segments.begin()) --segment;
-  for (; segment != segments.end(); ++segment) {
-    const std::int64_t end = (*segment)->size();
-    const auto first = (*segment)->find(offset, end);
-    if (!first) return std::unexpected(log.folder().report_io_error(first.error()));
-    if (!*first) continue;  // a compaction has removed the records from here on
-    const std::int64_t position = (*first)->position;
-    const auto file = (*segment)->file();
-    if (!file) return std::unexpected(log.folder().report_io_error(file.error()));
-    Buffer bytes(static_cast<std::size_t>(std::max((*first)->size, std::min(max_bytes, end - position))));
-    const auto got = (*file)->read_at(position, bytes);
-    if (!got) return std::unexpected(log.folder().report_io_error(got.error()));
-    bytes.resize(*got);
-    return bytes;
+  for (auto segment = segments.begin(); segment != segments.end(); ++segment) {
+    const auto next = std::next(segment);
+    const std::int64_t end = next == segments.end() ? log_end : std::min(log_end, (*next)->base_offset());
+    if (end <= offset || (*segment)->size() == 0) continue;
+    const std::int64_t size = (*segment)->size();
+    auto bytes = read_sound(log, **segment, size, offset, end, max_bytes);
+    if ((*segment)->size() < size) break;  // The next round follows the truncation.
+    if (!bytes || !bytes->empty()) return bytes;
   }
   return Buffer();
 }
@@ -143,23 +163,13 @@ StorageResult<std::int64_t> extend_copy(const Log& log, Log& copy, std::int64_t 
   std::vector<BatchView> batches;
   records::BatchSplitter splitter(*bytes);
   BatchView batch;
-  std::int64_t copied = 0;
-  while (splitter.next(batch) == records::SplitOutcome::kBatch) {
-    if (!batch.crc_is_valid())
-      return fail(StorageErrorCode::kCorruptRecord, concat("the batch at offset ", batch.base_offset(),
-                                                           " of ", log.partition(), " is damaged"));
-    batches.push_back(batch);
-    copied += static_cast<std::int64_t>(batch.size_in_bytes());
-  }
-  if (batches.empty() && !bytes->empty())
-    return fail(StorageErrorCode::kCorruptRecord,
-                concat(log.partition(), " has no batch at offset ", copy.log_end_offset()));
+  while (splitter.next(batch) == records::SplitOutcome::kBatch) batches.push_back(batch);
   if (auto done = append_copies(copy, batches); !done) return std::unexpected(done.error());
   copy.raise_high_watermark(log.high_watermark());
   const std::int64_t start = std::min(log.log_start_offset(), copy.high_watermark());
   if (start > copy.log_start_offset())
     if (auto done = copy.delete_records_before(start); !done) return std::unexpected(done.error());
-  return copied;
+  return std::ssize(*bytes);
 }
 
 StorageResult<void> continue_in(Log& log, Log& copy, const std::string& directory, const std::string& retired,

@@ -228,6 +228,34 @@ TEST_F(LogMove, AnEmptiedLogKeepsItsOffsetsAfterItsFolderWasRemoved) {
   EXPECT_EQ(open_log()->damage(), std::nullopt);
 }
 
+TEST_F(LogMove, ADamagedOffsetStopsTheCopy) {
+  const auto log = open_log();
+  fill(*log, 20);
+  const auto size = static_cast<std::int64_t>(make_batch({.count = 3, .value_bytes = 40}).size());
+  for (const SegmentPtr& segment : log->segment_list().copy()) {
+    for (std::int64_t position = 0; position < segment->size(); position += size) {
+      const std::int64_t right = segment->base_offset() + position / size * 3;
+      for (const std::int64_t wrong : {right - 3, right + 16, right + 256}) {
+        const auto set_offset = [&](std::int64_t offset) {
+          Buffer field(8);
+          store_be(field.data(), offset);
+          ASSERT_TRUE(segment->file().value()->write_at(position, field));
+        };
+        set_offset(wrong);
+        ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());
+        const auto move = logs->move_of(kMoved);
+        StorageResult<std::int64_t> copied = 1;
+        for (int round = 0; round < 100 && copied && *copied > 0; ++round)
+          copied = extend_copy(*move->log, *move->copy, kChunk);
+        ASSERT_FALSE(copied) << right << " has become " << wrong;
+        EXPECT_EQ(copied.error().code, StorageErrorCode::kCorruptRecord);
+        logs->cancel_move(kMoved);
+        set_offset(right);
+      }
+    }
+  }
+}
+
 TEST_F(LogMove, ACopyWithRemovedFilesDoesNotReplaceTheLog) {
   const auto log = open_log();
   fill(*log, 20);
