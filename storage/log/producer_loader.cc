@@ -1,10 +1,12 @@
 #include "storage/log/producer_loader.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <set>
 
 #include "common/logging.h"
 #include "storage/log/segment.h"
+#include "storage/log/sound_batches.h"
 
 namespace barnabas::storage {
 namespace {
@@ -79,23 +81,23 @@ StorageResult<bool> ProducerLoader::load_snapshot(std::int64_t end) {
 
 StorageResult<void> ProducerLoader::replay(std::int64_t from, std::int64_t to) {
   const auto& segments = log_.segment_list().for_writer();
-  for (const SegmentPtr& segment : segments) {
-    if (segment->base_offset() >= to || from >= to) break;
-    const bool last = segment == segments.back();
-    if (!last && segments[static_cast<std::size_t>(&segment - segments.data()) + 1]->base_offset() <= from)
-      continue;
-    const auto begin = segment->find(from, segment->size());
+  for (auto at = segments.begin(); at != segments.end() && (*at)->base_offset() < to && from < to; ++at) {
+    const Segment& segment = **at;
+    const std::int64_t end = std::next(at) == segments.end() ? INT64_MAX : (*std::next(at))->base_offset();
+    if (end <= from || segment.size() == 0) continue;
+    const auto begin = segment.position_before(from);
     if (!begin) return log_.folder().io_failure(begin.error());
-    if (!*begin) continue;
-    auto file = segment->file();
+    auto file = segment.file();
     if (!file) return log_.folder().io_failure(file.error());
-    BatchScanner scanner(**file, (*begin)->position, segment->size(), BatchScanner::Depth::kWhole, 1 << 16);
-    for (;;) {
-      const auto outcome = scanner.next();
-      if (!outcome) return log_.folder().io_failure(outcome.error());
-      if (*outcome != ScanOutcome::kBatch || scanner.batch().base_offset() >= to) break;
-      if (auto done = replay_batch(scanner.batch(), nullptr); !done)
-        return log_.folder().io_failure(done.error());
+    SoundBatches batches(**file, {*begin, segment.size(), segment.base_offset(), end}, 1 << 16);
+    while (batches.next_offset() < to) {
+      const auto batch = batches.next();
+      if (!batch && batch.error().code == ENOTSUP) break;
+      if (!batch) return log_.folder().io_failure(batch.error());
+      if (batches.skipped()) log_.suspect(batches.skipped()->offset);
+      if (*batch == nullptr || (*batch)->base_offset() >= to) break;
+      if ((*batch)->next_offset() <= from) continue;
+      if (auto done = replay_batch(**batch, nullptr); !done) return log_.folder().io_failure(done.error());
     }
   }
   log_.producers().set_end_offset(to);

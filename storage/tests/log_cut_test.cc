@@ -82,6 +82,19 @@ TEST_F(LogCut, TruncationDoesNotTakeADamagedOffsetForAGap) {
   }
 }
 
+TEST_F(LogCut, TruncationKeepsTheProducersBehindADamagedOffset) {
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(append(*log, make_batch({})));
+  const Buffer repeated = data_batch(7, 0, 0);
+  ASSERT_TRUE(append(*log, repeated));
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(append(*log, make_batch({})));
+  const Buffer wrong{1};
+  const auto position = static_cast<std::int64_t>(make_batch({}).size()) * 3 + 6;  // 3 becomes 259
+  ASSERT_TRUE(log->segment_list().copy().front()->file().value()->write_at(position, wrong));
+  ASSERT_TRUE(log->truncate_to(22));
+  ASSERT_TRUE(append(*log, repeated));
+  EXPECT_EQ(log->log_end_offset(), 22);
+}
+
 TEST_F(LogCut, TruncationToTheEndForgetsEpochsWithoutRecords) {
   fill(1);
   ASSERT_TRUE(log->assign_epoch(3));
