@@ -85,9 +85,25 @@ void SwitchLog::ask_witnesses(const Mark& mark,
   }
 }
 
+void SwitchLog::Reports::note(std::int32_t witness, std::int64_t reported) {
+  const WriteGate::Time now = std::chrono::steady_clock::now();
+  const MutexLock lock(mutex);
+  if (reported < end && now < until) return;
+  end = reported;
+  broker = witness;
+  until = now + WriteGate::kLease * 2;
+}
+
+std::int64_t SwitchLog::Reports::owed_end() {
+  const MutexLock lock(mutex);
+  return std::chrono::steady_clock::now() < until ? end : -1;
+}
+
 void SwitchLog::confirm(const Mark& mark, const std::function<void()>& confirmed) const {
-  ask_witnesses(mark, [confirmed, known = mark.end.value_or(-1)](std::int32_t, std::int64_t end) {
-    if (end == known) confirmed();
+  const std::int64_t known = mark.end.value_or(-1);
+  ask_witnesses(mark, [confirmed, known, reports = reports_](std::int32_t broker, std::int64_t end) {
+    if (end > known) reports->note(broker, end);
+    if (end == known && reports->owed_end() <= known) confirmed();
   });
 }
 
@@ -95,22 +111,25 @@ void SwitchLog::confirm(const Mark& mark, const std::function<void()>& confirmed
 // read also asks the witnesses, without waiting for them, and the next one turns to a witness that knows
 // more.
 void SwitchLog::choose_source() {
+  const std::int64_t known = known_end();
   {
     const MutexLock lock(reports_->mutex);
-    if (std::exchange(reports_->end, -1) > mark().end.value_or(-1)) source_ = reports_->broker;
+    if (reports_->end <= known) reports_->end = -1;
+    if (const auto broker = std::exchange(reports_->broker, std::nullopt); broker && reports_->end >= 0)
+      source_ = broker;
   }
   if (witnesses_.size() < 2) return;
-  ask_witnesses(mark(), [reports = reports_](std::int32_t broker, std::int64_t end) {
-    const MutexLock lock(reports->mutex);
-    if (end <= reports->end) return;
-    reports->end = end;
-    reports->broker = broker;
+  ask_witnesses(mark(), [known, reports = reports_](std::int32_t broker, std::int64_t end) {
+    if (end > known) reports->note(broker, end);
   });
 }
 
 SwitchLog::Outcome SwitchLog::read() {
   choose_source();
+  const std::int64_t owed = reports_->owed_end();
   Outcome done = read_from_source();
+  if (done && known_end() < owed)
+    done = client::refusal(ErrorCode::kOffsetNotAvailable, "another broker has newer records");
   if (done || !source_) return done;
   // The witnesses are those of the newer metadata, so they come before any other broker.
   const auto failed = std::ranges::find(witnesses_, *source_);

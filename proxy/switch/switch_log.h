@@ -61,15 +61,20 @@ class SwitchLog {
   Outcome try_writing();
 
  private:
-  // The longest log that a witness has reported since the last read().
+  // The longest log that a witness has reported, as long as no read() has reached its end.
   struct Reports {
     Mutex mutex;
     std::int64_t end GUARDED_BY(mutex) = -1;
-    std::int32_t broker GUARDED_BY(mutex) = -1;
+    std::optional<std::int32_t> broker GUARDED_BY(mutex);  // until a read() turns to it
+    WriteGate::Time until GUARDED_BY(mutex);               // The record may never be replicated.
+
+    void note(std::int32_t witness, std::int64_t reported);
+    std::int64_t owed_end();  // -1 if there is none
   };
 
   // Calls back with each broker's end of the log. That is -1 without a topic, and 0 if the mark has none.
   void ask_witnesses(const Mark& mark, const std::function<void(std::int32_t, std::int64_t)>& take) const;
+  std::int64_t known_end() const { return has_topic() ? next_ : -1; }
   void choose_source();
   Outcome read_from_source();
   Result<std::int64_t, client::Error> find_end(const client::Partition& partition);
