@@ -85,12 +85,14 @@ void SwitchLog::ask_witnesses(const Mark& mark,
   }
 }
 
-void SwitchLog::Reports::note(std::int32_t witness, std::int64_t reported) {
+void SwitchLog::Reports::note(std::int32_t witness, std::int64_t reported, std::int64_t known) {
   const WriteGate::Time now = std::chrono::steady_clock::now();
   const MutexLock lock(mutex);
-  if (reported < end && now < until) return;
+  if (witness == broker && reported < end) end = -1;  // It has learned that the topic or the record is gone.
+  if (reported <= known || (reported < end && now < until)) return;
   end = reported;
   broker = witness;
+  is_new = true;
   until = now + WriteGate::kLease * 2;
 }
 
@@ -102,7 +104,7 @@ std::int64_t SwitchLog::Reports::owed_end() {
 void SwitchLog::confirm(const Mark& mark, const std::function<void()>& confirmed) const {
   const std::int64_t known = mark.end.value_or(-1);
   ask_witnesses(mark, [confirmed, known, reports = reports_](std::int32_t broker, std::int64_t end) {
-    if (end > known) reports->note(broker, end);
+    reports->note(broker, end, known);
     if (end == known && reports->owed_end() <= known) confirmed();
   });
 }
@@ -115,12 +117,11 @@ void SwitchLog::choose_source() {
   {
     const MutexLock lock(reports_->mutex);
     if (reports_->end <= known) reports_->end = -1;
-    if (const auto broker = std::exchange(reports_->broker, std::nullopt); broker && reports_->end >= 0)
-      source_ = broker;
+    if (std::exchange(reports_->is_new, false) && reports_->end >= 0) source_ = reports_->broker;
   }
   if (witnesses_.size() < 2) return;
   ask_witnesses(mark(), [known, reports = reports_](std::int32_t broker, std::int64_t end) {
-    if (end > known) reports->note(broker, end);
+    reports->note(broker, end, known);
   });
 }
 

@@ -65,10 +65,11 @@ class SwitchLog {
   struct Reports {
     Mutex mutex;
     std::int64_t end GUARDED_BY(mutex) = -1;
-    std::optional<std::int32_t> broker GUARDED_BY(mutex);  // until a read() turns to it
-    WriteGate::Time until GUARDED_BY(mutex);               // The record may never be replicated.
+    std::int32_t broker GUARDED_BY(mutex) = -1;
+    bool is_new GUARDED_BY(mutex) = false;    // until a read() turns to that broker
+    WriteGate::Time until GUARDED_BY(mutex);  // The record may never be replicated.
 
-    void note(std::int32_t witness, std::int64_t reported);
+    void note(std::int32_t witness, std::int64_t reported, std::int64_t known);
     std::int64_t owed_end();  // -1 if there is none
   };
 

@@ -1,6 +1,7 @@
 #include "storage/directories/log_move.h"
 
 #include <algorithm>
+#include <cerrno>
 
 #include "common/strings/text.h"
 #include "storage/damage/log_repair.h"
@@ -50,6 +51,8 @@ StorageResult<Buffer> read_sound(const Log& log, const Segment& segment, std::in
   Buffer bytes;
   while (batches.next_offset() < end_offset) {
     const auto batch = batches.next();
+    if (!batch && batch.error().code == ENOTSUP)
+      return fail(StorageErrorCode::kCorruptRecord, concat(log.partition(), " has records of an old format"));
     if (!batch) return std::unexpected(log.folder().report_io_error(batch.error()));
     if (const auto& skipped = batches.skipped(); skipped && skipped->end_offset > offset) {
       log.suspect(skipped->offset);
@@ -68,14 +71,16 @@ StorageResult<Buffer> read_sound(const Log& log, const Segment& segment, std::in
 // At least one batch, if there is any.
 StorageResult<Buffer> read_from(const Log& log, std::int64_t offset, std::int64_t max_bytes) {
   const std::int64_t log_end = log.log_end_offset();  // first, because an append publishes its size before it
-  const auto segments = log.segment_list().copy();
+  const CleaningView view = log.cleaning_view();
+  const auto& segments = view.segments;
   for (auto segment = segments.begin(); segment != segments.end(); ++segment) {
     const auto next = std::next(segment);
     const std::int64_t end = next == segments.end() ? log_end : std::min(log_end, (*next)->base_offset());
     if (end <= offset || (*segment)->size() == 0) continue;
     const std::int64_t size = (*segment)->size();
     auto bytes = read_sound(log, **segment, size, offset, end, max_bytes);
-    if ((*segment)->size() < size) break;  // The next round follows the truncation.
+    // The next round follows a truncation.
+    if ((*segment)->size() < size || log.cleaning_view().truncations != view.truncations) break;
     if (!bytes || !bytes->empty()) return bytes;
   }
   return Buffer();

@@ -256,6 +256,16 @@ TEST_F(LogMove, ADamagedOffsetStopsTheCopy) {
   }
 }
 
+TEST_F(LogMove, AnOldFormatStopsOnlyTheCopy) {
+  const auto log = open_log();
+  fill(*log, 20);
+  ASSERT_TRUE(log->segment_list().copy().front()->file().value()->write_at(0, old_message_set()));
+  ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());
+  const auto move = logs->move_of(kMoved);
+  EXPECT_EQ(extend_copy(*move->log, *move->copy, kChunk).error().code, StorageErrorCode::kCorruptRecord);
+  EXPECT_TRUE(logs->log_dirs().offline_paths().empty());
+}
+
 TEST_F(LogMove, ACopyWithRemovedFilesDoesNotReplaceTheLog) {
   const auto log = open_log();
   fill(*log, 20);
