@@ -71,28 +71,29 @@ StorageResult<Buffer> read_sound(const Log& log, const Segment& segment, std::in
 // At least one batch, if there is any.
 StorageResult<Buffer> read_from(const Log& log, std::int64_t offset, std::int64_t max_bytes) {
   const std::int64_t log_end = log.log_end_offset();  // first, because an append publishes its size before it
-  const CleaningView view = log.cleaning_view();
-  const auto& segments = view.segments;
+  const auto segments = log.segment_list().copy();
   for (auto segment = segments.begin(); segment != segments.end(); ++segment) {
     const auto next = std::next(segment);
     const std::int64_t end = next == segments.end() ? log_end : std::min(log_end, (*next)->base_offset());
     if (end <= offset || (*segment)->size() == 0) continue;
     const std::int64_t size = (*segment)->size();
     auto bytes = read_sound(log, **segment, size, offset, end, max_bytes);
-    // The next round follows a truncation.
-    if ((*segment)->size() < size || log.cleaning_view().truncations != view.truncations) break;
+    if ((*segment)->size() < size) break;  // The next round follows the truncation.
     if (!bytes || !bytes->empty()) return bytes;
   }
   return Buffer();
 }
 
 // Segments that retention deletes meanwhile look like the gap of a compaction, so it then begins again.
+// After a truncation, too, the records may not continue the copy.
 StorageResult<Buffer> read_next_for(const Log& log, Log& copy, std::int64_t max_bytes) {
   for (;;) {
     const std::int64_t local_start = log.local_start_offset();
+    const std::uint64_t truncations = log.cleaning_view().truncations;
     if (auto done = cut_to_common(log, copy); !done) return std::unexpected(done.error());
     auto bytes = read_from(log, copy.log_end_offset(), max_bytes);
-    if (log.local_start_offset() == local_start) return bytes;
+    if (log.local_start_offset() == local_start && log.cleaning_view().truncations == truncations)
+      return bytes;
   }
 }
 

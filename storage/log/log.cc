@@ -846,6 +846,7 @@ StorageResult<void> Log::truncate_segments(std::int64_t offset) {
   {
     const MutexLock state(locks_.state());
     segment_list_.forget_positions();
+    segment_list_.note_truncation(offset);  // again, for a move that has begun to read meanwhile
     offsets_.truncate(offset, records_end);
     leader_epochs_.truncate_from_end(offset);
   }
