@@ -85,22 +85,6 @@ void SwitchLog::ask_witnesses(const Mark& mark,
   }
 }
 
-void SwitchLog::Reports::note(std::int32_t witness, std::int64_t reported, std::int64_t known) {
-  const WriteGate::Time now = std::chrono::steady_clock::now();
-  const MutexLock lock(mutex);
-  if (witness == broker && reported < end) end = -1;  // It has learned that the topic or the record is gone.
-  if (reported <= known || (reported < end && now < until)) return;
-  end = reported;
-  broker = witness;
-  is_new = true;
-  until = now + WriteGate::kLease * 2;
-}
-
-std::int64_t SwitchLog::Reports::owed_end() {
-  const MutexLock lock(mutex);
-  return std::chrono::steady_clock::now() < until ? end : -1;
-}
-
 void SwitchLog::confirm(const Mark& mark, const std::function<void()>& confirmed) const {
   const std::int64_t known = mark.end.value_or(-1);
   ask_witnesses(mark, [confirmed, known, reports = reports_](std::int32_t broker, std::int64_t end) {
@@ -114,11 +98,7 @@ void SwitchLog::confirm(const Mark& mark, const std::function<void()>& confirmed
 // more.
 void SwitchLog::choose_source() {
   const std::int64_t known = known_end();
-  {
-    const MutexLock lock(reports_->mutex);
-    if (reports_->end <= known) reports_->end = -1;
-    if (std::exchange(reports_->is_new, false) && reports_->end >= 0) source_ = reports_->broker;
-  }
+  if (const auto broker = reports_->take_news(known)) source_ = broker;
   if (witnesses_.size() < 2) return;
   ask_witnesses(mark(), [known, reports = reports_](std::int32_t broker, std::int64_t end) {
     reports->note(broker, end, known);

@@ -11,8 +11,8 @@
 #include "client/admin/topics.h"
 #include "client/cluster.h"
 #include "client/leaders.h"
-#include "common/mutex.h"
 #include "proxy/switch/switch_record.h"
+#include "proxy/switch/witness_reports.h"
 
 namespace barnabas::proxy {
 
@@ -61,18 +61,6 @@ class SwitchLog {
   Outcome try_writing();
 
  private:
-  // The longest log that a witness has reported, as long as no read() has reached its end.
-  struct Reports {
-    Mutex mutex;
-    std::int64_t end GUARDED_BY(mutex) = -1;
-    std::int32_t broker GUARDED_BY(mutex) = -1;
-    bool is_new GUARDED_BY(mutex) = false;    // until a read() turns to that broker
-    WriteGate::Time until GUARDED_BY(mutex);  // The record may never be replicated.
-
-    void note(std::int32_t witness, std::int64_t reported, std::int64_t known);
-    std::int64_t owed_end();  // -1 if there is none
-  };
-
   // Calls back with each broker's end of the log. That is -1 without a topic, and 0 if the mark has none.
   void ask_witnesses(const Mark& mark, const std::function<void(std::int32_t, std::int64_t)>& take) const;
   std::int64_t known_end() const { return has_topic() ? next_ : -1; }
@@ -91,7 +79,7 @@ class SwitchLog {
   bool has_foreign_records_ = false;
   std::string identity_;
   client::Brokers witnesses_;
-  const std::shared_ptr<Reports> reports_ = std::make_shared<Reports>();
+  const std::shared_ptr<WitnessReports> reports_ = std::make_shared<WitnessReports>();
   std::optional<std::int32_t> source_;  // of the metadata; none: any broker
   std::size_t brokers_ = 0;
   client::Leader leader_;
