@@ -15,11 +15,11 @@ namespace barnabas::proxy {
 // The end of a log is -1 if it has no topic. Any thread may call.
 class WitnessReports {
  public:
-  // An end of 0 may only mean that the topic exists, so it takes nothing back.
+  // Without a known topic, an end of 0 only means that it exists.
   void note(std::int32_t broker, std::int64_t end, std::int64_t known_end) {
     const MutexLock lock(mutex_);
     if (end <= known_end) {
-      if (end != 0) reports_.erase(broker);
+      reports_.erase(broker);
       return;
     }
     Report& report = reports_[broker];
@@ -57,7 +57,9 @@ class WitnessReports {
   Reports::iterator longest() REQUIRES(mutex_) {
     const WriteGate::Time now = std::chrono::steady_clock::now();
     std::erase_if(reports_, [now](const auto& one) { return one.second.until <= now; });
-    return std::ranges::max_element(reports_, {}, [](const auto& one) { return one.second.end; });
+    // Of equal reports the latest wins, because the other brokers may have died.
+    return std::ranges::max_element(
+        reports_, {}, [](const auto& one) { return std::pair(one.second.end, one.second.until); });
   }
 
   Mutex mutex_;

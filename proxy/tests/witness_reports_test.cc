@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <thread>
+
 namespace barnabas::proxy {
 namespace {
 
@@ -15,6 +17,14 @@ TEST(WitnessReportsTest, ABrokerTakesBackOnlyItsOwnReport) {
   EXPECT_EQ(reports.take_news(4), std::nullopt);
   reports.note(2, -1, 4);
   EXPECT_EQ(reports.owed_end(), -1);
+}
+
+TEST(WitnessReportsTest, TheLatestOfEqualReportsWins) {
+  WitnessReports reports;
+  reports.note(2, 5, 4);
+  std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  reports.note(3, 5, 4);
+  EXPECT_EQ(reports.take_news(4), 3);
 }
 
 TEST(WitnessReportsTest, ATopicThatExistsShortensNoLog) {
