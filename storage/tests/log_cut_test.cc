@@ -5,6 +5,7 @@
 #include "storage/log/inventory.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/log_timestamps.h"
+#include "storage/log/segment.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {
