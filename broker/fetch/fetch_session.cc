@@ -75,10 +75,11 @@ void FetchSession::make_due(Entry& entry) {
   if (!std::exchange(entry.is_listed, true)) due_.push_back(entry.shared_from_this());
 }
 
-FetchTopic FetchSession::known(const Uuid& id, const std::string& name) const {
+FetchTopic FetchSession::known(const Uuid& topic_id, const std::string& name) const {
   if (!by_key.empty())
-    if (const FetchTopic& any = by_key.begin()->first.topic; any.id() == id && any.name() == name) return any;
-  FetchTopic topic(id, name);
+    if (const FetchTopic& any = by_key.begin()->first.topic; any.id() == topic_id && any.name() == name)
+      return any;
+  FetchTopic topic(topic_id, name);
   const auto first = by_key.lower_bound({topic, std::numeric_limits<std::int32_t>::min()});
   if (first != by_key.end() && first->first.topic == topic) return first->first.topic;
   return topic;

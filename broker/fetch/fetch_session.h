@@ -107,7 +107,7 @@ class FetchSession : public std::enable_shared_from_this<FetchSession> {
   // Called for partitions that returned records, so that the other partitions are served first next time.
   void move_to_back(Entry& entry) REQUIRES(mutex) { entry.turn = ++turns_; }
   // The session's own object for the topic if it has one, because comparisons with that are quicker.
-  FetchTopic known(const Uuid& id, const std::string& name) const REQUIRES(mutex);
+  FetchTopic known(const Uuid& topic_id, const std::string& name) const REQUIRES(mutex);
   void set_viewer(const Viewer& viewer) REQUIRES(mutex);
   // In the order in which they are served.
   const Entries& due() REQUIRES(mutex);

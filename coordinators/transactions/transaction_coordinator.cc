@@ -311,6 +311,18 @@ void TransactionCoordinator::time_out_with_new_producer(std::int32_t shard,
 
 // --- Open transactions that no shard knows after damage ---
 
+namespace {
+
+using Standing = TransactionShard::Standing;
+
+std::string_view reason_of(Standing standing) {
+  if (standing == Standing::kCommitted) return "its commit marker is lost.";
+  if (standing == Standing::kMaybeCommitted) return "its end is unknown. It may have been committed.";
+  return "no transactional id has it open.";
+}
+
+}  // namespace
+
 // A partition is recorded in a shard before the first transactional write to it. So a transaction is unknown
 // if it was open before all shards were queried, no shard knows it, and it is still open afterwards.
 void TransactionCoordinator::end_forgotten(std::int32_t shard) {
@@ -320,10 +332,10 @@ void TransactionCoordinator::end_forgotten(std::int32_t shard) {
   std::ranges::sort(found, {}, &OpenTransaction::producer_id);
   const auto open = std::make_shared<const std::vector<OpenTransaction>>(std::move(found));
   struct Known {
-    std::vector<bool> known;
+    std::vector<Standing> known;
     bool all_answered = true;
   };
-  const auto gathering = std::make_shared<Gathering<Known>>(Known{std::vector<bool>(open->size())},
+  const auto gathering = std::make_shared<Gathering<Known>>(Known{std::vector<Standing>(open->size())},
                                                             hosts.size(), [this, shard, open](Known&& said) {
                                                               if (said.all_answered)
                                                                 end_unknown(shard, *open, said.known);
@@ -333,7 +345,7 @@ void TransactionCoordinator::end_forgotten(std::int32_t shard) {
         [gathering, open](TransactionShard& core, Instant, TransactionShard::Effects& effects) {
           effects.answers.emplace_back([gathering, known = core.known_among(*open)] {
             gathering->part([&](Known& all) {
-              for (const std::size_t i : known) all.known[i] = true;
+              for (const auto& [i, standing] : known) all.known[i] = standing;
             });
           });
         },
@@ -342,19 +354,21 @@ void TransactionCoordinator::end_forgotten(std::int32_t shard) {
 }
 
 void TransactionCoordinator::end_unknown(std::int32_t shard, const std::vector<OpenTransaction>& asked,
-                                         const std::vector<bool>& known) {
+                                         const std::vector<Standing>& known) {
   auto still_open = markers_.open_transactions();
   std::sort(still_open.begin(), still_open.end());
   bool none = true;
   for (std::size_t i = 0; i < asked.size(); ++i) {
     const OpenTransaction& one = asked[i];
-    if (known[i] || !std::binary_search(still_open.begin(), still_open.end(), one)) continue;
+    if (known[i] == Standing::kRunning || !std::binary_search(still_open.begin(), still_open.end(), one))
+      continue;
     none = false;
-    lost_records_logger.warn("Aborting the transaction of producer ", one.producer_id, " at offset ",
-                             one.first_offset, " of ", one.partition.to_string(),
-                             ": its transactional id is lost.");
-    const Marker abort{one.producer_id, one.producer_epoch, std::max(one.coordinator_epoch, 0)};
-    markers_.write(abort, {one.partition}, [](auto) {});  // the next check finds it again if this fails
+    const bool commits = known[i] == Standing::kCommitted;
+    lost_records_logger.warn(commits ? "Committing" : "Aborting", " the transaction of producer ",
+                             one.producer_id, " at offset ", one.first_offset, " of ",
+                             one.partition.to_string(), ": ", reason_of(known[i]));
+    const Marker marker{one.producer_id, one.producer_epoch, std::max(one.coordinator_epoch, 0), commits};
+    markers_.write(marker, {one.partition}, [](auto) {});  // the next check finds it again if this fails
   }
   const HostPtr host = shards_.host(shard);
   if (!none || host == nullptr) return;

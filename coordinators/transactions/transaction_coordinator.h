@@ -102,7 +102,7 @@ class TransactionCoordinator final : public TransactionGate, private Transaction
   void note(ClientEvent&& event) override;
   // `asked` are those that were open before every shard was asked, and `known` what the shards said.
   void end_unknown(std::int32_t shard, const std::vector<OpenTransaction>& asked,
-                   const std::vector<bool>& known);
+                   const std::vector<TransactionShard::Standing>& known);
 
   const TransactionSettings settings_;
   ProducerIds& producer_ids_;

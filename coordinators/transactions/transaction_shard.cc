@@ -642,15 +642,23 @@ void TransactionShard::await_forgotten(Instant now) {
                  {.kind = DeadlineKind::kLookForForgotten});
 }
 
-std::vector<std::size_t> TransactionShard::known_among(const std::vector<OpenTransaction>& open) const {
-  std::vector<std::size_t> known;
+std::map<std::size_t, TransactionShard::Standing> TransactionShard::known_among(
+    const std::vector<OpenTransaction>& open) const {
+  std::map<std::size_t, Standing> known;
   for (const auto& [id, transaction] : transactions_) {
     const TransactionMetadata& metadata = transaction.metadata;
-    if (metadata.state != TransactionState::kOngoing && !metadata.preparing()) continue;
+    const bool is_running = metadata.state == TransactionState::kOngoing || metadata.preparing();
+    const bool has_committed = metadata.state == TransactionState::kCompleteCommit && !transaction.doubtful;
+    // Each transaction then has an epoch of its own, and its end raises the epoch.
+    const bool bumps_epoch = metadata.client_version >= kVersionWithEpochBump;
     const auto [first, last] =
         std::ranges::equal_range(open, metadata.producer_id, {}, &OpenTransaction::producer_id);
-    for (auto one = first; one != last; ++one)
-      if (metadata.contains(one->partition)) known.push_back(static_cast<std::size_t>(one - open.begin()));
+    for (auto one = first; one != last; ++one) {
+      const auto index = static_cast<std::size_t>(one - open.begin());
+      if (is_running && metadata.contains(one->partition)) known[index] = Standing::kRunning;
+      if (has_committed && metadata.producer_epoch == one->producer_epoch + (bumps_epoch ? 1 : 0))
+        known[index] = bumps_epoch ? Standing::kCommitted : Standing::kMaybeCommitted;
+    }
   }
   return known;
 }

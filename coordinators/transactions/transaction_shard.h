@@ -6,6 +6,7 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <unordered_set>
@@ -98,9 +99,15 @@ class TransactionShard {
   // --- Damage ---
   // Called during the replay, where records are lost.
   void records_lost();
-  // Returns the indexes in `open` of the transactions that this shard knows and will end. `open` must be
-  // sorted by producer id.
-  std::vector<std::size_t> known_among(const std::vector<OpenTransaction>& open) const;
+  enum class Standing : std::uint8_t {
+    kUnknown,
+    kRunning,  // this shard will end it
+    kCommitted,
+    kMaybeCommitted,  // the last transaction of its epoch is committed, but that can be another one
+  };
+  // What this shard knows about the transactions in `open`, by their index. `open` must be sorted by producer
+  // id.
+  std::map<std::size_t, Standing> known_among(const std::vector<OpenTransaction>& open) const;
   void none_forgotten() { looks_for_forgotten_ = false; }
 
   // --- Queries ---

@@ -1,10 +1,13 @@
 """A single node loses only the damaged batches, and Apache Kafka still opens its directory."""
+import time
+
 import pytest
 
 from faults import requests
 from faults.batches import CONTROL, TRANSACTIONAL, encode, split, stored
 from faults.damage import FAST_CHECK, INVENTORY, flip
 from faults.ledger import KEPT, START, Ledger, aborted_in, ledger_settings, read
+from harness import calls
 from harness.broker import Broker, Kafka
 from harness.waiting import eventually
 
@@ -120,6 +123,56 @@ def test_a_single_node_keeps_the_batches_after_the_damage(tmp_path, stack, endin
     node.kill()
     restart_without_damage(node)
     wait_for_records(node, expected)
+
+
+def end_with_version_2(node, name, commits):
+    """Writes a transaction with one record to the topic of this name."""
+    def ask(api, values):
+        return requests.retried(api, lambda: requests.accepted(
+            calls.ask(node.address, api, {"TransactionalId": name, **values}, 5)))
+
+    requests.retried("a coordinator is found", lambda: requests.accepted(
+        calls.ask(node.address, "FindCoordinator", {"Key": name, "KeyType": 1}, 3)))
+    given = ask("InitProducerId", {"TransactionTimeoutMs": 60_000})
+    producer, epoch = given["ProducerId"], given["ProducerEpoch"]
+    data = [{"Index": 0, "Records": encode([b"in the transaction"], producer, epoch, 0, TRANSACTIONAL)}]
+    request = {"TransactionalId": name, "Acks": -1, "TimeoutMs": 10_000,
+               "TopicData": [{"Name": name, "PartitionData": data}]}
+    requests.retried("the record is written", lambda: requests.accepted(
+        calls.ask(node.address, "Produce", request, 12)["Responses"][0]["PartitionResponses"][0]))
+    ask("EndTxn", {"ProducerId": producer, "ProducerEpoch": epoch, "Committed": commits})
+    eventually("the marker is written", lambda: len(stored(node.data / f"{name}-0")) == 2)
+
+
+@pytest.mark.parametrize("fault", ["damaged", "cut"])
+def test_the_coordinator_ends_a_transaction_whose_last_marker_is_lost(tmp_path, stack, fault):
+    """No snapshot and no later marker shows how the transaction has ended."""
+    node = stack.enter_context(Broker(tmp_path, {
+        **ledger_settings(2), "transaction.abort.timed.out.transaction.cleanup.interval.ms": 200}))
+    expected = {"committed": {0: b"in the transaction"}, "aborted": {}}
+    for name in expected:
+        requests.create(node.address, name, [[1]], {"segment.ms": 60_000})
+        end_with_version_2(node, name, name == "committed")
+        if fault == "damaged":
+            in_next_segment = encode([b"after"], time_ms=int(time.time() * 1000) + 120_000)
+            requests.accepted(requests.produce(node.address, name, {0: in_next_segment})[0])
+            expected[name][2] = b"after"
+    node.stop() if fault == "damaged" else node.kill()
+    for name in expected:
+        directory = node.data / f"{name}-0"
+        segment = min(directory.glob("*.log"))
+        if fault == "damaged":
+            flip(segment, segment.stat().st_size - 1)
+        else:
+            segment.write_bytes(stored(directory)[0].data)
+        for snapshot in directory.glob("*.snapshot"):
+            snapshot.unlink()
+    node.start()
+    for name, values in expected.items():
+        eventually("the transaction has ended",
+                   lambda name=name: requests.fetch(node.address, name, {0: 0})[0]["LastStableOffset"] > 0)
+        eventually(f"{name} has {values}",
+                   lambda name=name, values=values: read(node.address, name, {0: 0})[0] == values)
 
 
 @pytest.mark.parametrize("retention", [False, True], ids=["unchanged", "after_retention"])

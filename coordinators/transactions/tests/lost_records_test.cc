@@ -1,6 +1,8 @@
 // A shard with a damaged log: no epoch is assigned twice, and no transaction stays open.
 #include <gtest/gtest.h>
 
+#include <map>
+
 #include "coordinators/transactions/tests/transaction_harness.h"
 
 namespace barnabas::transactions {
@@ -92,6 +94,9 @@ TEST(LostRecords, FirstShardLooksForUnknownTransactionsAfterEveryStart) {
   EXPECT_EQ(harness.looks_for_forgotten, 1);
 }
 
+using Standing = TransactionShard::Standing;
+using Known = std::map<std::size_t, Standing>;
+
 TEST(LostRecords, MatchesTransactionsByProducerAndPartition) {
   TransactionHarness harness;
   const ProducerReply open = harness.init("open"), idle = harness.init("idle");
@@ -100,7 +105,27 @@ TEST(LostRecords, MatchesTransactionsByProducerAndPartition) {
                                               {kB0, open.producer_id, 0, -1, 5},
                                               {kA0, idle.producer_id, 0, -1, 6},
                                               {kA0, 77'000, 0, -1, 7}};
-  EXPECT_EQ(harness.shard().known_among(asked), std::vector<std::size_t>{0});
+  EXPECT_EQ(harness.shard().known_among(asked), (Known{{0, Standing::kRunning}}));
+}
+
+TEST(LostRecords, OnlyAnEpochOfItsOwnShowsThatATransactionIsCommitted) {
+  for (const std::int16_t version : {0, 2}) {
+    for (const bool commits : {true, false}) {
+      SCOPED_TRACE(testing::Message() << "version " << version << ", commits " << commits);
+      TransactionHarness harness;
+      harness.init();
+      const ProducerReply producer = harness.init();
+      harness.add(producer, {kA0}, version);
+      harness.end(producer, commits, version);
+      harness.restart();
+      std::vector<OpenTransaction> asked;
+      for (const std::int16_t epoch : {0, 1, 2}) asked.push_back({kA0, producer.producer_id, epoch, -1, 5});
+      const Known committed = {{1, version == 2 ? Standing::kCommitted : Standing::kMaybeCommitted}};
+      EXPECT_EQ(harness.shard().known_among(asked), commits ? committed : Known{});
+      harness.init();
+      EXPECT_EQ(harness.shard().known_among(asked), Known{});
+    }
+  }
 }
 
 }  // namespace
