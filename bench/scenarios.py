@@ -1,5 +1,6 @@
 """The scenarios. A sample is one run against one broker: {figure: value}."""
 import json
+import os
 import subprocess
 import tempfile
 import time
@@ -10,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from application_loads import MOST_P99_MS, RATES, ROLLING, Application
-from brokers import Barnabas, Broker, Failure, Kafka
+from brokers import Broker, Failure, Kafka
 from churn import churn
 from counted import Counted
 from http_lists import measure_lists
@@ -131,16 +132,18 @@ def applications(wanted: Application) -> Sample:
 
 
 def beside_bare_loop(wanted: Application, nodes: int) -> Sample:
-    """Precedes each run of Barnabas with one of the loop that makes only the system calls."""
+    """Precedes each run with one of the loop that makes only the system calls.
+
+    The loop leaves work to the disk, which slows the next run. So it runs before every broker.
+    """
     def sample(load: Load, broker: Broker) -> Figures:
-        if broker.name != Barnabas.name:
-            return applications(wanted)(load, broker)
         scaled = wanted.scaled(load.scale)
         with tempfile.TemporaryDirectory(dir=broker.folder) as folder:
             bare = load.run("bare-loop", {"folder": folder, "nodes": nodes, "linger": wanted.linger,
                                           "active": wanted.active or wanted.partitions, "rate": wanted.rate,
                                           "flush": "group" if broker.syncs else "never",
                                           "warm-up": wanted.warm_up, "seconds": (scaled.seconds + 1) // 2})
+        os.sync()
         cpu = bare["cpu_seconds"] * 1e6 / bare["records"]
         figures = applications(wanted)(load, broker)
         return figures | {"bare CPU us/record": cpu, "CPU / bare CPU": figures["broker CPU us/record"] / cpu}
