@@ -311,17 +311,7 @@ void TransactionCoordinator::time_out_with_new_producer(std::int32_t shard,
 
 // --- Open transactions that no shard knows after damage ---
 
-namespace {
-
 using Standing = TransactionShard::Standing;
-
-std::string_view reason_of(Standing standing) {
-  if (standing == Standing::kCommitted) return "its commit marker is lost.";
-  if (standing == Standing::kMaybeCommitted) return "its end is unknown. It may have been committed.";
-  return "no transactional id has it open.";
-}
-
-}  // namespace
 
 // A partition is recorded in a shard before the first transactional write to it. So a transaction is unknown
 // if it was open before all shards were queried, no shard knows it, and it is still open afterwards.
@@ -363,11 +353,17 @@ void TransactionCoordinator::end_unknown(std::int32_t shard, const std::vector<O
     if (known[i] == Standing::kRunning || !std::binary_search(still_open.begin(), still_open.end(), one))
       continue;
     none = false;
-    const bool commits = known[i] == Standing::kCommitted;
-    lost_records_logger.warn(commits ? "Committing" : "Aborting", " the transaction of producer ",
-                             one.producer_id, " at offset ", one.first_offset, " of ",
-                             one.partition.to_string(), ": ", reason_of(known[i]));
-    const Marker marker{one.producer_id, one.producer_epoch, std::max(one.coordinator_epoch, 0), commits};
+    Marker marker{one.producer_id, one.producer_epoch, std::max(one.coordinator_epoch, 0)};
+    if (known[i] == Standing::kCommitted) {
+      ++marker.producer_epoch;
+      marker.commit = true;
+      marker.transaction_version = kVersionWithEpochBump;
+    }
+    lost_records_logger.warn(
+        marker.commit ? "Committing" : "Aborting", " the transaction of producer ", one.producer_id,
+        " at offset ", one.first_offset, " of ", one.partition.to_string(),
+        marker.commit ? ": its commit marker is lost."
+                      : ": its marker or its transactional id is lost. It may have been committed.");
     markers_.write(marker, {one.partition}, [](auto) {});  // the next check finds it again if this fails
   }
   const HostPtr host = shards_.host(shard);

@@ -73,6 +73,7 @@ void TransactionShard::replay(const Record& record, std::int64_t, std::int64_t, 
     if (transaction.metadata.state == TransactionState::kPrepareCommit)
       ports_.committed_after(record.value->last_update_ms - transaction.metadata.last_update_ms);
   }
+  if (!loaded_) note_commit(transaction, *record.value);
   transaction.metadata = *record.value;
   transaction.sending = false;
   transaction.committed = true;
@@ -613,11 +614,14 @@ void TransactionShard::finish_later(const std::string& transactional_id, Transac
 // --- Damage ---
 // Recovery after damage to a shard's log. A transactional id whose latest record is before the damage may
 // have had later records. Its epochs must not be assigned twice, and open transactions that no shard knows
-// must be aborted.
+// must be ended.
 
 void TransactionShard::records_lost() {
   looks_for_forgotten_ = true;
-  for (auto& [id, transaction] : transactions_) transaction.doubtful = true;
+  for (auto& [id, transaction] : transactions_) {
+    transaction.doubtful = true;
+    transaction.unused_epoch.reset();
+  }
 }
 
 // Fences the producers with the last known epoch: a later epoch may be in use, and only one producer may
@@ -642,23 +646,35 @@ void TransactionShard::await_forgotten(Instant now) {
                  {.kind = DeadlineKind::kLookForForgotten});
 }
 
+// With transaction version 2, each end raises the epoch. But a client can change its version within an epoch,
+// so the log must show the epoch from its beginning.
+void TransactionShard::note_commit(Transaction& transaction, const TransactionMetadata& record) {
+  if (record.state == TransactionState::kOngoing) return;
+  const bool bumps_epoch = record.client_version >= kVersionWithEpochBump;
+  if (record.state == TransactionState::kPrepareCommit && bumps_epoch &&
+      transaction.unused_epoch == record.producer_epoch - 1)
+    transaction.last_commit = std::make_shared<const TransactionMetadata>(record);
+  transaction.unused_epoch.reset();
+  if (bumps_epoch || record.state == TransactionState::kEmpty)
+    transaction.unused_epoch = record.producer_epoch;
+}
+
 std::map<std::size_t, TransactionShard::Standing> TransactionShard::known_among(
     const std::vector<OpenTransaction>& open) const {
   std::map<std::size_t, Standing> known;
-  for (const auto& [id, transaction] : transactions_) {
-    const TransactionMetadata& metadata = transaction.metadata;
-    const bool is_running = metadata.state == TransactionState::kOngoing || metadata.preparing();
-    const bool has_committed = metadata.state == TransactionState::kCompleteCommit && !transaction.doubtful;
-    // Each transaction then has an epoch of its own, and its end raises the epoch.
-    const bool bumps_epoch = metadata.client_version >= kVersionWithEpochBump;
+  const auto note = [&](const TransactionMetadata& metadata, Standing standing) {
     const auto [first, last] =
         std::ranges::equal_range(open, metadata.producer_id, {}, &OpenTransaction::producer_id);
-    for (auto one = first; one != last; ++one) {
-      const auto index = static_cast<std::size_t>(one - open.begin());
-      if (is_running && metadata.contains(one->partition)) known[index] = Standing::kRunning;
-      if (has_committed && metadata.producer_epoch == one->producer_epoch + (bumps_epoch ? 1 : 0))
-        known[index] = bumps_epoch ? Standing::kCommitted : Standing::kMaybeCommitted;
-    }
+    for (auto one = first; one != last; ++one)
+      if (metadata.contains(one->partition) &&
+          (standing == Standing::kRunning || metadata.producer_epoch == one->producer_epoch + 1))
+        known[static_cast<std::size_t>(one - open.begin())] = standing;
+  };
+  for (const auto& [id, transaction] : transactions_) {
+    const TransactionMetadata& metadata = transaction.metadata;
+    if (transaction.last_commit) note(*transaction.last_commit, Standing::kCommitted);
+    if (metadata.state == TransactionState::kOngoing || metadata.preparing())
+      note(metadata, Standing::kRunning);
   }
   return known;
 }

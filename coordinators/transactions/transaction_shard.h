@@ -7,6 +7,7 @@
 #include <atomic>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_set>
@@ -36,7 +37,8 @@ class TransactionPorts {
   // time_out with it.
   virtual void time_out_with_new_producer(std::int32_t shard, const std::string& transactional_id,
                                           ProducerIdentity producer) = 0;
-  // Aborts open transactions that no shard knows; calls none_forgotten if there are none.
+  // Ends the transactions that are open in a partition, but in no shard; calls none_forgotten if there are
+  // none.
   virtual void end_forgotten(std::int32_t shard) = 0;
   // A decision to commit was carried out so long after it was made. For metrics; under the shard's lock.
   virtual void committed_after(std::int64_t /*elapsed_ms*/) {}
@@ -101,9 +103,8 @@ class TransactionShard {
   void records_lost();
   enum class Standing : std::uint8_t {
     kUnknown,
-    kRunning,  // this shard will end it
-    kCommitted,
-    kMaybeCommitted,  // the last transaction of its epoch is committed, but that can be another one
+    kRunning,    // this shard will end it
+    kCommitted,  // its marker is lost
   };
   // What this shard knows about the transactions in `open`, by their index. `open` must be sorted by producer
   // id.
@@ -150,6 +151,10 @@ class TransactionShard {
     TransactionMetadata metadata;  // changed only by replay
     bool committed = true;         // false: the commit of the latest record is unconfirmed
     bool doubtful = false;         // later records may be lost
+    // From the records of the load:
+    std::optional<std::int16_t> unused_epoch = {};  // no transaction has ended with records of this epoch
+    std::shared_ptr<const TransactionMetadata> last_commit =
+        {};  // the last PrepareCommit with an epoch of its own
     // Only in a Prepare state:
     std::vector<TopicPartition> unmarked = {};  // partitions that still need a marker
     bool sending = false;                       // markers are being written
@@ -193,6 +198,7 @@ class TransactionShard {
 
   void use_up_doubtful_epochs();
   void await_forgotten(Instant now);
+  static void note_commit(Transaction& transaction, const TransactionMetadata& record);
   void await_timeouts(Instant now);
   void look_for_timeouts(Instant now);
   static bool is_late(const TransactionMetadata& metadata, Instant now);

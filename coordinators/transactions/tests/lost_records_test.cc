@@ -120,12 +120,32 @@ TEST(LostRecords, OnlyAnEpochOfItsOwnShowsThatATransactionIsCommitted) {
       harness.restart();
       std::vector<OpenTransaction> asked;
       for (const std::int16_t epoch : {0, 1, 2}) asked.push_back({kA0, producer.producer_id, epoch, -1, 5});
-      const Known committed = {{1, version == 2 ? Standing::kCommitted : Standing::kMaybeCommitted}};
-      EXPECT_EQ(harness.shard().known_among(asked), commits ? committed : Known{});
+      asked.push_back({kB0, producer.producer_id, 1, -1, 5});
+      const Known expected = commits && version == 2 ? Known{{1, Standing::kCommitted}} : Known{};
+      EXPECT_EQ(harness.shard().known_among(asked), expected);
       harness.init();
-      EXPECT_EQ(harness.shard().known_among(asked), Known{});
+      EXPECT_EQ(harness.shard().known_among(asked), expected) << "after the application's restart";
     }
   }
+}
+
+TEST(LostRecords, ACommitAfterAnAbortInTheSameEpochShowsNothing) {
+  TransactionHarness harness;
+  const ProducerReply producer = harness.init();
+  for (const std::int16_t version : {0, 2}) {
+    ASSERT_EQ(harness.add(producer, {kA0}, version), ErrorCode::kNone);
+    ASSERT_EQ(harness.end(producer, version == 2, version).error, ErrorCode::kNone);
+  }
+  const std::vector<OpenTransaction> asked = {{kA0, producer.producer_id, 0, -1, 5}};
+  harness.restart();
+  EXPECT_EQ(harness.shard().known_among(asked), Known{});
+  // The log has the producer, and then three records for each transaction.
+  harness.log()[2] = harness.log()[3] = {};
+  harness.restart();
+  EXPECT_EQ(harness.shard().known_among(asked), Known{}) << "the abort is damaged";
+  harness.log().erase(harness.log().begin(), harness.log().begin() + 4);
+  harness.restart();
+  EXPECT_EQ(harness.shard().known_among(asked), Known{}) << "the abort is compacted";
 }
 
 }  // namespace
