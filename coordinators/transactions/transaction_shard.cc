@@ -650,7 +650,9 @@ void TransactionShard::await_forgotten(Instant now) {
 // so the log must show the epoch from its beginning.
 void TransactionShard::note_commit(Transaction& transaction, const TransactionMetadata& record) {
   // A repeated InitProducerId writes an Empty record, but keeps the epoch.
-  const bool is_repeated = record.state == TransactionState::kEmpty && record.producer_id == transaction.metadata.producer_id && record.producer_epoch == transaction.metadata.producer_epoch;
+  const bool is_repeated = record.state == TransactionState::kEmpty &&
+                           record.producer_id == transaction.metadata.producer_id &&
+                           record.producer_epoch == transaction.metadata.producer_epoch;
   if (record.state == TransactionState::kOngoing || is_repeated) return;
   const bool bumps_epoch = record.client_version >= kVersionWithEpochBump;
   if (record.state == TransactionState::kPrepareCommit && bumps_epoch &&

@@ -157,6 +157,20 @@ TEST(Journal, AStopAfterACheckpointClosesManyLogsTogether) {
   EXPECT_LE(disk.count_syncs([&] { disk.logs->shutdown(1); }), 20);
 }
 
+TEST(Journal, ALargeCheckpointOfFewNewLogsDoesNotSyncTheFileSystem) {
+  NewLogsDisk disk;
+  for (int batch = 0; batch < 20; ++batch) {
+    for (std::int32_t i = 0; i < 60; ++i)
+      ASSERT_TRUE(append(*disk.log(i), make_batch({.value_bytes = 60'000})));
+    for (std::int32_t i = 0; i < 60; ++i) ASSERT_TRUE(disk.log(i)->journal().commit());
+  }
+  ASSERT_EQ(disk.log(59)->recovery_point(), 0);
+  disk.files.set_trace([](const std::string& what) { EXPECT_FALSE(what.starts_with("syncfs")); });
+  disk.logs->flush_due_logs();
+  disk.files.set_trace({});
+  for (std::int32_t i = 0; i < 60; ++i) EXPECT_EQ(disk.log(i)->recovery_point(), 20);
+}
+
 TEST(Journal, AJointFlushCoversNothingThatHappensAfterItsSync) {
   for (const bool truncates : {false, true}) {
     NewLogsDisk disk;
