@@ -601,15 +601,17 @@ void LogManager::checkpoint_journals(bool only_large) {
   for (const auto& directory : log_dirs_.all()) {
     if (!directory->is_online() || (only_large && !directory->journal->is_checkpoint_due())) continue;
     // The first flush of a log takes six syncs. But one sync of the file system holds up all commits until it
-    // has written everything. With much to write, that is better only for very many logs.
-    constexpr std::ptrdiff_t kVeryManyLogs = 512;
+    // has written everything. With much to write, it only takes the logs that are left after some seconds.
     const auto is_new = [&directory](const Log& log) {
       return log.recovery_point() == 0 && directory->journal->has(log.partition());
     };
-    if (!directory->journal->is_checkpoint_due() ||
-        std::ranges::count_if(table_.logs_in(*directory), [&](const auto& log) { return is_new(*log); }) >=
-            kVeryManyLogs)
-      checkpoints_.flush_together(*directory, is_new);
+    constexpr std::int64_t kSingleFlushesMs = 2'000;
+    if (const auto until = clock_.monotonic_ms() + kSingleFlushesMs; directory->journal->is_checkpoint_due())
+      for (const auto& log : table_.logs_in(*directory))
+        if (clock_.monotonic_ms() >= until ||
+            (is_new(*log) && !log->flusher().flush_to(log->log_end_offset())))
+          break;
+    checkpoints_.flush_together(*directory, is_new);
     if (auto done = directory->journal->checkpoint(); !done && !only_large)
       manager_logger.error("Cannot shorten the journal in ", directory->path(), ": ",
                            done.error().to_string());

@@ -157,18 +157,25 @@ TEST(Journal, AStopAfterACheckpointClosesManyLogsTogether) {
   EXPECT_LE(disk.count_syncs([&] { disk.logs->shutdown(1); }), 20);
 }
 
-TEST(Journal, ALargeCheckpointOfFewNewLogsDoesNotSyncTheFileSystem) {
-  NewLogsDisk disk;
-  for (int batch = 0; batch < 20; ++batch) {
-    for (std::int32_t i = 0; i < 60; ++i)
-      ASSERT_TRUE(append(*disk.log(i), make_batch({.value_bytes = 60'000})));
-    for (std::int32_t i = 0; i < 60; ++i) ASSERT_TRUE(disk.log(i)->journal().commit());
+TEST(Journal, ALargeCheckpointOfNewLogsSyncsTheFileSystemOnlyIfSyncsAreSlow) {
+  for (const int sync_ms : {1, 50}) {
+    NewLogsDisk disk;
+    for (int batch = 0; batch < 20; ++batch) {
+      for (std::int32_t i = 0; i < 60; ++i)
+        ASSERT_TRUE(append(*disk.log(i), make_batch({.value_bytes = 60'000})));
+      for (std::int32_t i = 0; i < 60; ++i) ASSERT_TRUE(disk.log(i)->journal().commit());
+    }
+    ASSERT_EQ(disk.log(59)->recovery_point(), 0);
+    int joint_syncs = 0;
+    disk.files.set_trace([&](const std::string& what) {
+      if (what.starts_with("sync")) disk.clock.advance_ms(sync_ms);
+      joint_syncs += what.starts_with("syncfs") ? 1 : 0;
+    });
+    disk.logs->flush_due_logs();
+    disk.files.set_trace({});
+    EXPECT_EQ(joint_syncs, sync_ms == 1 ? 0 : 1);
+    for (std::int32_t i = 0; i < 60; ++i) EXPECT_EQ(disk.log(i)->recovery_point(), 20);
   }
-  ASSERT_EQ(disk.log(59)->recovery_point(), 0);
-  disk.files.set_trace([](const std::string& what) { EXPECT_FALSE(what.starts_with("syncfs")); });
-  disk.logs->flush_due_logs();
-  disk.files.set_trace({});
-  for (std::int32_t i = 0; i < 60; ++i) EXPECT_EQ(disk.log(i)->recovery_point(), 20);
 }
 
 TEST(Journal, AJointFlushCoversNothingThatHappensAfterItsSync) {
