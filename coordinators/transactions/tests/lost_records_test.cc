@@ -129,6 +129,20 @@ TEST(LostRecords, OnlyAnEpochOfItsOwnShowsThatATransactionIsCommitted) {
   }
 }
 
+TEST(LostRecords, ARepeatedInitProducerIdBeginsNoEpoch) {
+  TransactionHarness harness;
+  const ProducerReply first = harness.init();
+  const TransactionHarness::Init again{.expected = ProducerIdentity{first.producer_id, first.producer_epoch}};
+  for (const std::int16_t version : {0, 2}) {
+    const ProducerReply producer = harness.init(again);
+    ASSERT_EQ(producer.producer_epoch, 1);
+    ASSERT_EQ(harness.add(producer, {kA0}, version), ErrorCode::kNone);
+    ASSERT_EQ(harness.end(producer, version == 2, version).error, ErrorCode::kNone);
+  }
+  harness.restart();
+  EXPECT_EQ(harness.shard().known_among({{kA0, first.producer_id, 1, -1, 5}}), Known{});
+}
+
 TEST(LostRecords, ACommitAfterAnAbortInTheSameEpochShowsNothing) {
   TransactionHarness harness;
   const ProducerReply producer = harness.init();
