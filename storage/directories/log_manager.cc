@@ -608,9 +608,8 @@ void LogManager::checkpoint_journals(bool only_large) {
     constexpr std::int64_t kSingleFlushesMs = 2'000;
     if (const auto until = clock_.monotonic_ms() + kSingleFlushesMs; directory->journal->is_checkpoint_due())
       for (const auto& log : table_.logs_in(*directory))
-        if (clock_.monotonic_ms() >= until ||
-            (is_new(*log) && !log->flusher().flush_to(log->log_end_offset())))
-          break;
+        if (clock_.monotonic_ms() < until && is_new(*log))
+          (void)log->flusher().flush_to(log->log_end_offset());  // the checkpoint repeats a failed flush
     checkpoints_.flush_together(*directory, is_new);
     if (auto done = directory->journal->checkpoint(); !done && !only_large)
       manager_logger.error("Cannot shorten the journal in ", directory->path(), ": ",
