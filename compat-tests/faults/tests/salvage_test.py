@@ -150,13 +150,13 @@ def test_the_coordinator_ends_a_transaction_whose_last_marker_is_lost(tmp_path, 
     node = stack.enter_context(Broker(tmp_path, {
         **ledger_settings(2), "transaction.abort.timed.out.transaction.cleanup.interval.ms": 200}))
     expected = {"committed": {0: b"in the transaction"}, "aborted": {}}
-    for name in expected:
+    for name, values in expected.items():
         requests.create(node.address, name, [[1]], {"segment.ms": 60_000})
         end_with_version_2(node, name, name == "committed")
         if fault == "damaged":
             in_next_segment = encode([b"after"], time_ms=int(time.time() * 1000) + 120_000)
             requests.accepted(requests.produce(node.address, name, {0: in_next_segment})[0])
-            expected[name][2] = b"after"
+            values[2] = b"after"
     node.stop() if fault == "damaged" else node.kill()
     for name in expected:
         directory = node.data / f"{name}-0"
