@@ -363,8 +363,12 @@ std::vector<Partition::Appended> Partition::write_all(std::span<const BatchView>
   std::vector<Appended> answers;
   answers.reserve(batches.size());
   for (const BatchView& batch : batches) {
-    const bool is_postponed = !answers.empty() && !answers.back() && answers.back().error().needs != nullptr;
-    answers.push_back(is_postponed ? answers.back() : write(batch, epoch, options));
+    // No batch may overtake one that is postponed, or that its producer sends again after a fault of the
+    // disk.
+    const AppendRefusal* last = answers.empty() || answers.back() ? nullptr : &answers.back().error();
+    const bool waits =
+        last != nullptr && (last->needs != nullptr || last->error == ErrorCode::kKafkaStorageError);
+    answers.push_back(waits ? answers.back() : write(batch, epoch, options));
   }
   return answers;
 }

@@ -39,10 +39,15 @@ const Work* ProduceAppender::append(std::span<PlannedWrite> writes, const Work* 
   TrafficSum traffic(service_.traffic, &TopicTraffic::produced);
   while (done_ < writes.size()) {
     const auto first = writes.begin() + static_cast<std::ptrdiff_t>(done_);
+    if (overtakes_refused_batch(service_, *first)) {
+      note_refusal(*first, earlier_batch_first());
+      ++done_;
+      continue;
+    }
     // A guard is valid for one write, which begins a transaction.
     const auto most = first->guard ? 1 : std::min(writes.end() - first, kWritesAtOnce);
     const auto last = std::find_if(first + 1, first + most, [&](const PlannedWrite& write) {
-      return write.partition != first->partition || write.guard;
+      return write.partition != first->partition || write.guard || overtakes_refused_batch(service_, write);
     });
     if (const Work* needed = append_to_one({first, last}, traffic)) return needed;
   }

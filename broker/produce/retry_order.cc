@@ -69,6 +69,11 @@ bool follows_refused_batch(const ProduceService& service, const PlannedWrite& wr
   return batch && !service.retries->admits(batch->stream, batch->sequence, service.clock);
 }
 
+bool overtakes_refused_batch(const ProduceService& service, const PlannedWrite& write) {
+  return !service.retries->empty() && follows_refused_batch(service, write) &&
+         !write.partition->log().producers().find(records::BatchView(write.payload).producer_id());
+}
+
 void expect_retry(const ProduceService& service, const PlannedWrite& write, ErrorCode error) {
   if (const auto batch = is_temporary(error) ? sequenced(write) : std::nullopt)
     service.retries->expect(batch->stream, batch->sequence, service.clock);

@@ -13,6 +13,9 @@ bool overtakes_retry(const ProduceService& service, const Partition& partition, 
                      std::span<const PlannedWrite> planned);
 // Whether this broker has refused an earlier batch, and still expects its retry.
 bool follows_refused_batch(const ProduceService& service, const PlannedWrite& write);
+// The same if the log would accept the write, because it does not know the producer. The earlier batch can be
+// refused after both were planned.
+bool overtakes_refused_batch(const ProduceService& service, const PlannedWrite& write);
 // Remembers a refusal if the producer sends the batch again after this error.
 void expect_retry(const ProduceService& service, const PlannedWrite& write, protocol::ErrorCode error);
 // The refusal that makes a producer send its batches again, in order.

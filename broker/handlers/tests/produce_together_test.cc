@@ -1,5 +1,7 @@
 // Tests produce requests that arrive together: they are written at once, but each gets the same response as
 // if it were alone.
+#include <functional>
+
 #include "broker/handlers/records/apis.h"
 #include "broker/tests/support/partition_world.h"
 #include "broker/tests/support/scripted_gate.h"
@@ -22,11 +24,15 @@ constexpr std::int16_t kVersion = 12;
 class Traffic final : public TopicTraffic {
  public:
   void produced(std::string_view, const TrafficAmount& amount) override { records += amount.messages; }
-  void produce_failed(std::string_view, std::int64_t) override { ++failures; }
+  void produce_failed(std::string_view, std::int64_t) override {
+    ++failures;
+    if (on_failure) on_failure();
+  }
   void fetched(std::string_view, const TrafficAmount&) override {}
   void fetch_failed(std::string_view) override {}
 
   std::int64_t records = 0, failures = 0;
+  std::function<void()> on_failure;
 };
 
 class ProducesTogether : public ::testing::Test {
@@ -218,6 +224,17 @@ TEST_F(ProducesTogether, AKnownProducerGoesOnAfterARefusal) {
   caller.send_together({frame(sequenced(1, "b"))});
   EXPECT_EQ(values(), (std::vector<std::string>{"a", "b"}));
   EXPECT_FALSE(service.retries->admits({7, 0, topic, 0}, 1, world.clock));
+}
+
+TEST_F(ProducesTogether, APlannedBatchDoesNotOvertakeOneThatIsRefusedMeanwhile) {
+  const std::size_t topic = std::hash<std::string>()("orders") ^ std::hash<Uuid>()(Uuid());
+  traffic.on_failure = [&] { service.retries->expect({7, 0, topic, 1}, 0, world.clock); };
+  Buffer corrupt = batch_of({"x"});
+  corrupt.back() ^= 1;
+  const auto outcomes = caller.send_together({frame(corrupt), frame(sequenced(1, "b"), 1)});
+  EXPECT_EQ(answer(*outcomes[1]).error_code, code(ErrorCode::kNotLeaderOrFollower));
+  caller.send_together({frame(sequenced(0, "a"), 1), frame(sequenced(1, "b"), 1)});
+  EXPECT_EQ(values(1), (std::vector<std::string>{"a", "b"}));
 }
 
 TEST_F(ProducesTogether, DifferentAcksKeepTheOrder) {
