@@ -19,7 +19,8 @@ bool ExpectedRetries::admits(const Stream& stream, std::int32_t sequence, const 
   const MutexLock lock(mutex_);
   sweep(now_ms);
   if (const auto found = retries_.find(stream); found != retries_.end()) {
-    if (found->second.sequence < sequence && now_ms < found->second.ends_ms) return false;
+    if (found->second.sequence != sequence && now_ms < found->second.ends_ms)
+      return sequence < found->second.sequence;
     retries_.erase(found);
   }
   empty_ = retries_.empty();

@@ -35,7 +35,7 @@ class ExpectedRetries {
   bool empty() const { return empty_.load(std::memory_order_acquire); }
   // The batch with this base sequence got an error after which the producer sends it again.
   void expect(const Stream& stream, std::int32_t sequence, const Clock& clock);
-  // False if an earlier batch is expected first. Otherwise the stream is forgotten.
+  // False if an earlier batch is expected first. The expected batch itself ends the wait.
   bool admits(const Stream& stream, std::int32_t sequence, const Clock& clock);
 
  private:

@@ -228,13 +228,24 @@ TEST_F(ProducesTogether, AKnownProducerGoesOnAfterARefusal) {
 
 TEST_F(ProducesTogether, APlannedBatchDoesNotOvertakeOneThatIsRefusedMeanwhile) {
   const std::size_t topic = std::hash<std::string>()("orders") ^ std::hash<Uuid>()(Uuid());
-  traffic.on_failure = [&] { service.retries->expect({7, 0, topic, 1}, 0, world.clock); };
+  // The plan appends in the order of the partitions' addresses.
+  const std::int32_t last =
+      *world.partitions->find("orders", 0) < *world.partitions->find("orders", 1) ? 1 : 0;
+  traffic.on_failure = [&] { service.retries->expect({7, 0, topic, last}, 0, world.clock); };
   Buffer corrupt = batch_of({"x"});
   corrupt.back() ^= 1;
-  const auto outcomes = caller.send_together({frame(corrupt), frame(sequenced(1, "b"), 1)});
+  const auto outcomes = caller.send_together({frame(corrupt, 1 - last), frame(sequenced(1, "b"), last)});
   EXPECT_EQ(answer(*outcomes[1]).error_code, code(ErrorCode::kNotLeaderOrFollower));
-  caller.send_together({frame(sequenced(0, "a"), 1), frame(sequenced(1, "b"), 1)});
-  EXPECT_EQ(values(1), (std::vector<std::string>{"a", "b"}));
+  caller.send_together({frame(sequenced(0, "a"), last), frame(sequenced(1, "b"), last)});
+  EXPECT_EQ(values(last), (std::vector<std::string>{"a", "b"}));
+}
+
+TEST_F(ProducesTogether, AnEarlierBatchDoesNotEndTheWaitForARetry) {
+  service.retries->expect({}, 1, world.clock);
+  EXPECT_TRUE(service.retries->admits({}, 0, world.clock));
+  EXPECT_FALSE(service.retries->admits({}, 2, world.clock));
+  EXPECT_TRUE(service.retries->admits({}, 1, world.clock));
+  EXPECT_TRUE(service.retries->empty());
 }
 
 TEST_F(ProducesTogether, DifferentAcksKeepTheOrder) {
