@@ -1,5 +1,7 @@
 #include "broker/produce/expected_retries.h"
 
+#include "records/sequences.h"
+
 namespace barnabas::broker {
 
 void ExpectedRetries::expect(const Stream& stream, std::int32_t sequence, const Clock& clock) {
@@ -7,9 +9,12 @@ void ExpectedRetries::expect(const Stream& stream, std::int32_t sequence, const 
   const MutexLock lock(mutex_);
   sweep(now_ms);
   const auto found = retries_.find(stream);
-  if (found == retries_.end() && retries_.size() == kMax) return;
-  if (found != retries_.end() && found->second.sequence < sequence && now_ms < found->second.ends_ms) return;
-  retries_[stream] = {sequence, now_ms + kLifetimeMs};
+  const bool is_first = sequence == 0;
+  if (found == retries_.end() && retries_.size() >= (is_first ? kMax : kMax / 2)) return;
+  if (found != retries_.end() && records::sequence_distance(found->second.sequence, sequence) > 0 &&
+      now_ms < found->second.ends_ms)
+    return;
+  retries_[stream] = {sequence, now_ms + (is_first ? kFirstLifetimeMs : kLifetimeMs)};
   empty_ = false;
 }
 
@@ -20,7 +25,7 @@ bool ExpectedRetries::admits(const Stream& stream, std::int32_t sequence, const 
   sweep(now_ms);
   if (const auto found = retries_.find(stream); found != retries_.end()) {
     if (found->second.sequence != sequence && now_ms < found->second.ends_ms)
-      return sequence < found->second.sequence;
+      return records::sequence_distance(found->second.sequence, sequence) < 0;
     retries_.erase(found);
   }
   empty_ = retries_.empty();

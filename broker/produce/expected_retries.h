@@ -20,7 +20,10 @@ class ExpectedRetries {
  public:
   // Batches in flight follow within milliseconds. A producer that has given up waits no longer than this.
   static constexpr std::int64_t kLifetimeMs = 5'000;
-  static constexpr std::size_t kMax = 10'000;  // further refusals are not remembered
+  // For sequence 0. Another partition of the request can delay the refusal by the request's time-out.
+  static constexpr std::int64_t kFirstLifetimeMs = 35'000;
+  // Further refusals are not remembered. Half of the room is reserved for sequence 0.
+  static constexpr std::size_t kMax = 20'000;
 
   // A producer's batches to one partition.
   struct Stream {

@@ -5,6 +5,7 @@
 
 #include "proxy/encryption/batch_search.h"
 #include "records/batch_builder.h"
+#include "records/sequences.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -77,7 +78,8 @@ Buffer BatchCutter::cut(std::int32_t first) {
   options.producer_id = batch_.producer_id();
   options.producer_epoch = batch_.producer_epoch();
   options.transactional = batch_.is_transactional();
-  if (batch_.base_sequence() >= 0) options.base_sequence = sequence_after(batch_.base_sequence(), first);
+  if (batch_.base_sequence() >= 0)
+    options.base_sequence = records::sequence_after(batch_.base_sequence(), first);
   records::BatchBuilder piece(options);
   const std::int32_t most = most_records_from(first);
   while (record_ != nullptr && index_ - first < most &&

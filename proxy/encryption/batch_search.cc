@@ -15,6 +15,7 @@
 #include "protocol/messages/metadata_response.h"
 #include "proxy/filters/allowance.h"
 #include "records/batch.h"
+#include "records/sequences.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -78,7 +79,7 @@ class BatchSearch : public std::enable_shared_from_this<BatchSearch> {
   }
 
   std::int32_t distance_to(std::int32_t sequence) const {
-    return sequence_distance(batch_.sequence, sequence);
+    return records::sequence_distance(batch_.sequence, sequence);
   }
 
   void take_leader(const protocol::MetadataResponse& response) {

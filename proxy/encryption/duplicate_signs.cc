@@ -1,5 +1,7 @@
 #include "proxy/encryption/duplicate_signs.h"
 
+#include "records/sequences.h"
+
 namespace barnabas::proxy {
 
 const DuplicateSigns::Stream* DuplicateSigns::find(const SoughtBatch& batch) const {
@@ -19,7 +21,7 @@ DuplicateSigns::Attempt DuplicateSigns::recall(const SoughtBatch& batch,
                                                FunctionRef<std::optional<std::size_t>()> content) {
   const Stream* const stream = find(batch);
   if (stream == nullptr || !stream->failure) return Attempt::kFirst;
-  const std::int32_t index = sequence_distance(stream->failure->sequence, batch.sequence);
+  const std::int32_t index = records::sequence_distance(stream->failure->sequence, batch.sequence);
   if (index < 0 || index >= stream->failure->count) return Attempt::kFirst;
   if (stream->failure->content && stream->failure->content == content()) return Attempt::kRetry;
   stream_of(batch).failure->content.reset();
@@ -29,12 +31,12 @@ DuplicateSigns::Attempt DuplicateSigns::recall(const SoughtBatch& batch,
 // The pieces of the first failure stay in the log, whatever is tried with their sequences or after them.
 void DuplicateSigns::note_failure(const SoughtBatch& batch, std::size_t content) {
   std::optional<Failure>& failure = stream_of(batch).failure;
-  if (!failure || sequence_distance(failure->sequence, batch.sequence) < 0)
+  if (!failure || records::sequence_distance(failure->sequence, batch.sequence) < 0)
     failure = Failure{batch.sequence, batch.count, content};
 }
 
 void DuplicateSigns::note_uncut_end(const SoughtBatch& batch) {
-  stream_of(batch).after_uncut_end = sequence_after(batch.sequence, batch.count);
+  stream_of(batch).after_uncut_end = records::sequence_after(batch.sequence, batch.count);
 }
 
 bool DuplicateSigns::follows_uncut_end(const SoughtBatch& batch) const {
@@ -45,7 +47,7 @@ bool DuplicateSigns::follows_uncut_end(const SoughtBatch& batch) const {
 void DuplicateSigns::note_success(const SoughtBatch& batch) {
   const Stream* const stream = find(batch);
   if (stream != nullptr && stream->failure &&
-      sequence_distance(stream->failure->sequence, batch.sequence) >= 0)
+      records::sequence_distance(stream->failure->sequence, batch.sequence) >= 0)
     stream_of(batch).failure.reset();
 }
 

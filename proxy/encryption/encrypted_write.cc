@@ -6,6 +6,7 @@
 #include "common/logging.h"
 #include "common/once_a_second.h"
 #include "proxy/encryption/size_limits.h"
+#include "records/sequences.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -104,7 +105,7 @@ void EncryptedWrite::note_sent(ByteView frame) {
 
 SoughtBatch EncryptedWrite::Batch::sent_records() const {
   SoughtBatch records = sought;
-  records.sequence = sequence_after(sought.sequence, stored.count);
+  records.sequence = records::sequence_after(sought.sequence, stored.count);
   records.count = sent;
   return records;
 }

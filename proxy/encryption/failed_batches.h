@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "proxy/encryption/batch_search.h"
+#include "records/sequences.h"
 
 namespace barnabas::proxy {
 
@@ -18,7 +19,7 @@ class FailedBatches {
     follow(batch);
     const auto first = sequences_.try_emplace({batch.topic, batch.partition}, batch.sequence).first;
     if (!is_stored) return sequences_.size() <= kMaxPartitions;
-    return sequence_distance(sequences_.extract(first).mapped(), batch.sequence) <= 0;
+    return records::sequence_distance(sequences_.extract(first).mapped(), batch.sequence) <= 0;
   }
   // All later batches of the epoch must fail, too.
   void demand_abort(const SoughtBatch& batch) {

@@ -4,6 +4,7 @@
 
 #include "proxy/encryption/batch_search.h"
 #include "proxy/encryption/envelope.h"
+#include "records/sequences.h"
 
 namespace barnabas::proxy {
 namespace {
@@ -25,7 +26,7 @@ Likeness likeness_of(const records::BatchView& sent, const std::vector<Buffer>& 
   bool has_compared = false, has_own_ciphertext = false, has_other_ciphertext = false;
   for (const Buffer& bytes : stored) {
     const records::BatchView piece(bytes);
-    const std::int64_t first = sequence_distance(sent.base_sequence(), piece.base_sequence());
+    const std::int64_t first = records::sequence_distance(sent.base_sequence(), piece.base_sequence());
     records::BatchRecords walk(piece, of_stored.allowance().limits());
     while (const records::RecordView* record = walk.next()) {
       while (own != nullptr && own->offset_delta < first + record->offset_delta) own = own_walk.next();

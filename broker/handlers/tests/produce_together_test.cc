@@ -184,7 +184,7 @@ TEST_F(ProducesTogether, ARetryIsNotAwaitedForEver) {
   written_to = "new";
   caller.send_together({frame(sequenced(0, "given up"))});
   world.create_topic("new", 1);
-  world.clock.advance_ms(ExpectedRetries::kLifetimeMs - 1);
+  world.clock.advance_ms(ExpectedRetries::kFirstLifetimeMs - 1);
   caller.send_together({frame(sequenced(1, "too early"))});
   world.clock.advance_ms(1);
   caller.send_together({frame(sequenced(1, "b"))});
@@ -246,6 +246,36 @@ TEST_F(ProducesTogether, AnEarlierBatchDoesNotEndTheWaitForARetry) {
   EXPECT_FALSE(service.retries->admits({}, 2, world.clock));
   EXPECT_TRUE(service.retries->admits({}, 1, world.clock));
   EXPECT_TRUE(service.retries->empty());
+}
+
+TEST_F(ProducesTogether, AFirstBatchIsAwaitedWhileItsResponseCanBeDelayed) {
+  service.retries->expect({.producer_id = 1}, 0, world.clock);
+  service.retries->expect({.producer_id = 2}, 1, world.clock);
+  world.clock.advance_ms(30'000);
+  EXPECT_FALSE(service.retries->admits({.producer_id = 1}, 2, world.clock));
+  EXPECT_TRUE(service.retries->admits({.producer_id = 2}, 2, world.clock));
+}
+
+TEST_F(ProducesTogether, RefusalsOfLaterBatchesLeaveRoomForFirstOnes) {
+  constexpr auto kMax = static_cast<std::int64_t>(ExpectedRetries::kMax);
+  const auto is_remembered = [this](std::int64_t producer, std::int32_t sequence) {
+    service.retries->expect({.producer_id = producer}, sequence, world.clock);
+    return !service.retries->admits({.producer_id = producer}, sequence + 1, world.clock);
+  };
+  for (std::int64_t producer = 0; producer <= kMax; ++producer)
+    ASSERT_EQ(is_remembered(producer, 9), producer < kMax / 2);
+  for (std::int64_t producer = kMax / 2; producer <= kMax; ++producer)
+    ASSERT_EQ(is_remembered(producer, 0), producer < kMax);
+}
+
+TEST_F(ProducesTogether, TheOrderOfRetriesHoldsWhereSequencesWrapAround) {
+  constexpr std::int32_t kLast = INT32_MAX - 7;
+  service.retries->expect({}, kLast, world.clock);
+  service.retries->expect({}, 2, world.clock);
+  EXPECT_FALSE(service.retries->admits({}, 2, world.clock));
+  EXPECT_TRUE(service.retries->admits({}, kLast, world.clock));
+  service.retries->expect({}, 2, world.clock);
+  EXPECT_TRUE(service.retries->admits({}, kLast, world.clock));
 }
 
 TEST_F(ProducesTogether, DifferentAcksKeepTheOrder) {
