@@ -9,12 +9,11 @@ void ExpectedRetries::expect(const Stream& stream, std::int32_t sequence, const 
   const MutexLock lock(mutex_);
   sweep(now_ms);
   const auto found = retries_.find(stream);
-  const bool is_first = sequence == 0;
-  if (found == retries_.end() && retries_.size() >= (is_first ? kMax : kMax / 2)) return;
+  if (found == retries_.end() && retries_.size() >= (sequence == 0 ? kMax : kMax / 2)) return;
   if (found != retries_.end() && records::sequence_distance(found->second.sequence, sequence) > 0 &&
       now_ms < found->second.ends_ms)
     return;
-  retries_[stream] = {sequence, now_ms + (is_first ? kFirstLifetimeMs : kLifetimeMs)};
+  retries_[stream] = {sequence, now_ms + kLifetimeMs};
   empty_ = false;
 }
 

@@ -18,10 +18,9 @@ namespace barnabas::broker {
 // for a broker; any thread.
 class ExpectedRetries {
  public:
-  // Batches in flight follow within milliseconds. A producer that has given up waits no longer than this.
+  // Batches in flight follow within milliseconds. A producer that has given up waits no longer than this:
+  // Java's keeps its epoch when its retries run out, so its later batches fail for as long.
   static constexpr std::int64_t kLifetimeMs = 5'000;
-  // For sequence 0. Another partition of the request can delay the refusal by the request's time-out.
-  static constexpr std::int64_t kFirstLifetimeMs = 35'000;
   // Further refusals are not remembered. Half of the room is reserved for sequence 0.
   static constexpr std::size_t kMax = 20'000;
 

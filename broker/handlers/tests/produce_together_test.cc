@@ -184,7 +184,7 @@ TEST_F(ProducesTogether, ARetryIsNotAwaitedForEver) {
   written_to = "new";
   caller.send_together({frame(sequenced(0, "given up"))});
   world.create_topic("new", 1);
-  world.clock.advance_ms(ExpectedRetries::kFirstLifetimeMs - 1);
+  world.clock.advance_ms(ExpectedRetries::kLifetimeMs - 1);
   caller.send_together({frame(sequenced(1, "too early"))});
   world.clock.advance_ms(1);
   caller.send_together({frame(sequenced(1, "b"))});
@@ -246,14 +246,6 @@ TEST_F(ProducesTogether, AnEarlierBatchDoesNotEndTheWaitForARetry) {
   EXPECT_FALSE(service.retries->admits({}, 2, world.clock));
   EXPECT_TRUE(service.retries->admits({}, 1, world.clock));
   EXPECT_TRUE(service.retries->empty());
-}
-
-TEST_F(ProducesTogether, AFirstBatchIsAwaitedWhileItsResponseCanBeDelayed) {
-  service.retries->expect({.producer_id = 1}, 0, world.clock);
-  service.retries->expect({.producer_id = 2}, 1, world.clock);
-  world.clock.advance_ms(30'000);
-  EXPECT_FALSE(service.retries->admits({.producer_id = 1}, 2, world.clock));
-  EXPECT_TRUE(service.retries->admits({.producer_id = 2}, 2, world.clock));
 }
 
 TEST_F(ProducesTogether, RefusalsOfLaterBatchesLeaveRoomForFirstOnes) {
