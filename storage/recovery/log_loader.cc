@@ -303,9 +303,19 @@ std::size_t LogLoader::first_to_recover() const {
 StorageResult<std::size_t> LogLoader::find_end() {
   const auto& segments = log_.segment_list().for_writer();
   if (segments.empty()) return 0;
+  if (!options_.clean) return first_to_recover();
+  const auto end = segments.back()->find_end();
+  // A clean stop records the end in the inventory and in the checkpoint. If neither has it, the mark of that
+  // stop is an old copy.
+  const std::int64_t reached = end.value_or(std::nullopt).value_or(segments.back()->base_offset());
+  if (inventory_ && reached > inventory_->end && reached != options_.recovery_point) {
+    loader_logger.warn("Recovering ", log_.partition(), ", because it has grown since the last clean stop");
+    options_.clean = false;
+    synced_ = apply_inventory(options_, inventory_);
+    return first_to_recover();
+  }
   std::size_t first = first_to_recover();
   if (first == segments.size()) {
-    const auto end = segments.back()->find_end();
     if (!end) return log_.folder().io_failure(end.error());
     if (*end && (!inventory_ || **end == inventory_->end)) {
       end_offset_ = **end;
@@ -313,9 +323,8 @@ StorageResult<std::size_t> LogLoader::find_end() {
     }
     first = segments.size() - 1;
   }
-  if (options_.clean)
-    loader_logger.warn("Recovering ", log_.partition(), " from segment ", segments[first]->base_offset(),
-                       " although the last stop was clean");
+  loader_logger.warn("Recovering ", log_.partition(), " from segment ", segments[first]->base_offset(),
+                     " although the last stop was clean");
   return first;
 }
 
@@ -327,7 +336,10 @@ StorageResult<void> LogLoader::recover(std::size_t first) {
   {
     // The file may have epochs that a truncation has removed. The batches have the right ones.
     const MutexLock state(log_.locks().state());
-    log_.leader_epochs().truncate_from_end(inventory_ ? std::max(start, inventory_->end) : start);
+    const std::int64_t known_end = inventory_ ? std::max(start, inventory_->end) : start;
+    // An inventory without records confirms any file, also one from before the log began again.
+    const bool knows_none = inventory_ && remote_start().value_or(inventory_->start) >= known_end;
+    log_.leader_epochs().truncate_from_end(knows_none ? 0 : known_end);
   }
   // The producer state up to the first recovered segment comes from a snapshot. Later snapshots may include
   // records that recovery removes.

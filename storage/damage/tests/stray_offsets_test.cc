@@ -140,6 +140,42 @@ TEST_F(CompactedFiles, AnOldMarkOfACleanStopCostsNoSegment) {
   }
 }
 
+TEST_F(CompactedFiles, AnOldMarkOfACleanStopChangesNoLeaderEpoch) {
+  write("ab");
+  for (const bool rolls : {false, true}) {
+    SCOPED_TRACE(rolls);
+    stop(true);
+    start();
+    const std::int64_t offset = log->log_end_offset();
+    ASSERT_TRUE(append(*log, keyed("c", "0"), {}, ++epoch));
+    if (rolls) ASSERT_TRUE(log->roll() && append(*log, keyed("d", "0"), {}, epoch));
+    const Buffer before = all_bytes(*log);
+    // A kill before the new epoch is in its checkpoint.
+    log.reset();
+    files.crash(CrashLoss::kNothing);
+    start();
+    EXPECT_EQ(all_bytes(*log), before);
+    EXPECT_EQ(log->leader_epochs().epoch_of(offset), epoch);
+    check_all();
+    EXPECT_FALSE(log->damage());
+  }
+}
+
+TEST_F(CompactedFiles, TheEpochsFromBeforeAWholeTruncationChangeNoBatch) {
+  epoch = 7;
+  write("ab");
+  ASSERT_TRUE(log->inventory().store());
+  ASSERT_TRUE(log->truncate_fully_and_start_at(1000));
+  for (const std::int32_t next : {5, 8, 8}) ASSERT_TRUE(append(*log, keyed("c", "0"), {}, next));
+  log.reset();
+  files.crash(CrashLoss::kNothing);
+  options = {.recovery_point = 2};
+  start();
+  EXPECT_EQ(log->leader_epochs().epoch_of(1000), 5);
+  check_all();
+  EXPECT_FALSE(log->damage());
+}
+
 TEST_F(CompactedFiles, AnInventoryFromBeforeATruncationCostsNoSegment) {
   write("acc|c|ddd|e");
   harness.config->segment_bytes = static_cast<std::int32_t>(3 * keyed("a", "0").size());
