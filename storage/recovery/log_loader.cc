@@ -305,11 +305,11 @@ StorageResult<std::size_t> LogLoader::find_end() {
   if (segments.empty()) return 0;
   if (!options_.clean) return first_to_recover();
   const auto end = segments.back()->find_end();
-  // A clean stop records the end in the inventory and in the checkpoint. If neither has it, the mark of that
-  // stop is an old copy.
+  // A clean stop records the end in the inventory and in the checkpoint. If the log goes beyond both, the
+  // mark of that stop is an old copy, or the last offset is damaged.
   const std::int64_t reached = end.value_or(std::nullopt).value_or(segments.back()->base_offset());
-  if (inventory_ && reached > inventory_->end && reached != options_.recovery_point) {
-    loader_logger.warn("Recovering ", log_.partition(), ", because it has grown since the last clean stop");
+  if (inventory_ && reached > std::max(inventory_->end, options_.recovery_point)) {
+    loader_logger.warn("Recovering ", log_.partition(), ", because it ends later than at the clean stop");
     options_.clean = false;
     synced_ = apply_inventory(options_, inventory_);
     return first_to_recover();
@@ -521,7 +521,7 @@ StorageResult<void> LogLoader::find_damage(std::size_t first_recovered) {
   const bool knows_aborts = std::ranges::all_of(
       view.segments, [this](const SegmentPtr& segment) { return has_sound_aborts(*segment); });
   const bool had_no_aborts =
-      options_.clean && inventory_ && !log_.is_damaged() &&
+      has_clean_mark_ && inventory_ && !log_.is_damaged() &&
       std::ranges::all_of(inventory_->segments, [this](const Inventory::Listed& listed) {
         return listed.aborted_crc == inventory_->crc_of(std::vector<AbortedEntry>());
       });

@@ -70,6 +70,7 @@ class LogLoader {
   const std::string directory_;
   FolderListing listing_{log_.folder()};
   const std::int64_t checkpointed_end_ = std::max(options_.recovery_point, options_.cleaned_offset);
+  const bool has_clean_mark_ = options_.clean;
   std::int64_t end_offset_ = 0;
   std::optional<Inventory> inventory_;
   std::int64_t synced_ = INT64_MAX;  // records below it cannot have been lost in a crash

@@ -161,6 +161,20 @@ TEST_F(CompactedFiles, AnOldMarkOfACleanStopChangesNoLeaderEpoch) {
   }
 }
 
+TEST_F(CompactedFiles, AnOldInventoryDoesNotHideTheLossOfTheLastSegment) {
+  write("a");
+  ASSERT_TRUE(log->inventory().store());
+  const std::string inventory = concat(harness.directory, '/', kInventoryName);
+  const Buffer old = *files.content(inventory);
+  write("b|c");
+  stop(true);
+  files.put(inventory, old);
+  ASSERT_TRUE(files.remove_file(path(2)));
+  start();
+  EXPECT_TRUE(log->damage());
+  EXPECT_EQ(log->log_end_offset(), 3);
+}
+
 TEST_F(CompactedFiles, TheEpochsFromBeforeAWholeTruncationChangeNoBatch) {
   epoch = 7;
   write("ab");
