@@ -86,6 +86,11 @@ def test_stop(cluster, note):
 @on(*WITH_OURS, quick="quorum")
 def test_controller(cluster, note):
     """The active controller is killed; others take over, if there are any."""
+    def gives_producer_id(broker):
+        return not calls.ask(broker.address, "InitProducerId", {"TransactionalId": None}, 3)["ErrorCode"]
+
+    # As in Apache Kafka, a broker asks the controller for producer ids only when its first producer arrives.
+    wait("producer ids on each broker", lambda: all(map(gives_producer_id, cluster.brokers.values())))
     node = cluster.active()
     cluster.controllers[node].kill()
     cluster.write("without-controller")

@@ -148,7 +148,7 @@ def test_what_is_removed_stays_removed(secured):
             zookeeper.stop()
             shutil.rmtree(zookeeper.folder / "data")
             (zookeeper.folder / "own").rename(zookeeper.folder / "data")
-    assert "plans" not in secured.acls("--list")
+    wait("the cleanup", lambda: "plans" not in secured.acls("--list"))
 
 
 @pytest.mark.parametrize(("ids", "replicas"), [((1,), 1)])
