@@ -43,11 +43,12 @@ StorageResult<void> LogInventory::write(std::int64_t end, std::span<const Segmen
     segments = log_.segment_list().all();
   }
   // A power loss can tear a write in place. Until the next checkpoint, no other file may tell where the log
-  // starts, or that its gaps are no losses. A closed log has had that checkpoint.
+  // starts, or that its gaps are no losses. A closed log has had that checkpoint. The name of the first
+  // segment tells the start only if the log is not tiered.
   const std::int64_t first_base = segments.empty() ? 0 : segments.front()->base_offset();
-  sync |=
-      !log_.folder().is_closed() && ((log_.log_start_offset() > 0 && log_.log_start_offset() != first_base) ||
-                                     (segments.size() > 1 && log_.config()->cleanup_compact));
+  const bool is_start_named = log_.log_start_offset() == first_base && !inventory.remote_start;
+  sync |= !log_.folder().is_closed() && ((log_.log_start_offset() > 0 && !is_start_named) ||
+                                         (segments.size() > 1 && log_.config()->cleanup_compact));
   for (std::size_t i = 0; i < segments.size() && inventory.start < inventory.end; ++i) {
     const Segment& segment = *segments[i];
     const std::int64_t next = i + 1 < segments.size() ? segments[i + 1]->base_offset() : INT64_MAX;

@@ -270,6 +270,21 @@ TEST_F(Tiering, CrashDuringLocalRetentionKeepsTheLogStartEvenWithOldSettings) {
   }
 }
 
+TEST_F(Tiering, PowerLossGivesNoRemotePartToALogThatBeginsAtItsFirstSegment) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    TieredWorld own;
+    TieredReplica replica(own, 1000, seed);
+    ASSERT_TRUE(replica.log->truncate_fully_and_start_at(40));
+    replica.write(15);
+    ASSERT_TRUE(replica.log->flusher().flush());
+    ASSERT_TRUE(replica.log->inventory().store());
+    replica.files.crash(CrashLoss::kRandom);
+    replica.open();
+    ASSERT_EQ(replica.log->log_start_offset(), 40) << seed;
+    ASSERT_FALSE(replica.log->damage()) << seed;
+  }
+}
+
 TEST_F(Tiering, LostEpochsInventoryAndCheckpointDeleteNoObject) {
   leader.write(50);
   ASSERT_TRUE(leader.log->delete_records_before(24));
