@@ -44,10 +44,11 @@ StorageResult<void> LogInventory::write(std::int64_t end, std::span<const Segmen
   }
   // A power loss can tear a write in place. Until the next checkpoint, no other file may tell where the log
   // starts, or that its gaps are no losses. A closed log has had that checkpoint. The name of the first
-  // segment tells the start only if the log is not tiered.
+  // segment tells the start only without tiering, which a start may take from old settings.
   const std::int64_t first_base = segments.empty() ? 0 : segments.front()->base_offset();
-  const bool is_start_named = log_.log_start_offset() == first_base && !inventory.remote_start;
-  sync |= !log_.folder().is_closed() && ((log_.log_start_offset() > 0 && !is_start_named) ||
+  const bool is_start_named =
+      log_.log_start_offset() == first_base && !inventory.remote_start && log_.remote_tier() == nullptr;
+  sync |= !log_.folder().is_closed() && ((inventory.start > 0 && !is_start_named) ||
                                          (segments.size() > 1 && log_.config()->cleanup_compact));
   for (std::size_t i = 0; i < segments.size() && inventory.start < inventory.end; ++i) {
     const Segment& segment = *segments[i];
@@ -78,6 +79,9 @@ StorageResult<void> LogInventory::write_file(FileSystem& files, const std::strin
                                              const Inventory& inventory, bool sync) {
   sync |= inventory.start != listed_.start || inventory.remote_start != listed_.remote_start ||
           inventory.damage.has_value();
+  // After a torn write, a start would take the higher offset from the checkpoint, and delete records.
+  highest_start_ = std::max(highest_start_, listed_.start);
+  sync |= inventory.start < highest_start_;
   auto done = inventory.write(files, directory, sync || is_missing_);
   if (done) {
     listed_ = {inventory.start, inventory.is_whole ? inventory.end : INT64_MAX, inventory.remote_start};

@@ -69,6 +69,7 @@ class LogInventory {
 
   Log& log_;
   Offsets listed_ GUARDED_BY(log_swap);
+  std::int64_t highest_start_ GUARDED_BY(log_swap) = 0;
   std::atomic<bool> has_news_{false};
   std::atomic<bool> is_missing_{false};
   std::atomic<std::int64_t> distrusted_end_{-1};

@@ -157,6 +157,23 @@ TEST_F(LogRecovery, RecoveryStartsAtSegmentWithUnsyncedIndexes) {
   EXPECT_EQ(log->flusher().recovery_start(), 2);
 }
 
+TEST(LoweredLogStart, SurvivesAPowerLossBeforeTheNextCheckpoint) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    SimulatedFileSystem files(seed);
+    LogHarness harness(files);
+    auto log = harness.open().value();
+    ASSERT_TRUE(log->truncate_fully_and_start_at(100));
+    ASSERT_TRUE(log->truncate_fully_and_start_at(0));
+    ASSERT_TRUE(append(*log, data_batch(1, 0, 0, 2)));
+    ASSERT_TRUE(log->flusher().flush());
+    ASSERT_TRUE(log->inventory().store());
+    log.reset();
+    files.crash(CrashLoss::kRandom);
+    log = harness.open({.log_start_offset = 100}).value();
+    ASSERT_EQ(all_offsets(*log), (std::vector<std::int64_t>{0, 1})) << seed;
+  }
+}
+
 TEST_F(LogRecovery, TornTailIsCut) {
   fill();
   const Buffer before = all_bytes(*log);

@@ -285,6 +285,22 @@ TEST_F(Tiering, PowerLossGivesNoRemotePartToALogThatBeginsAtItsFirstSegment) {
   }
 }
 
+TEST_F(Tiering, PowerLossKeepsTheRemotePartEvenWithOldSettings) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    TieredWorld own;
+    TieredReplica replica(own, 1000, seed);
+    replica.write(30);
+    replica.tier();
+    replica.write(30);
+    ASSERT_TRUE(replica.log->flusher().flush());
+    ASSERT_TRUE(replica.log->inventory().store());
+    replica.files.crash(CrashLoss::kRandom);
+    replica.config.is_tiered = false;
+    replica.open();
+    ASSERT_EQ(replica.log->log_start_offset(), 0) << seed;
+  }
+}
+
 TEST_F(Tiering, LostEpochsInventoryAndCheckpointDeleteNoObject) {
   leader.write(50);
   ASSERT_TRUE(leader.log->delete_records_before(24));
