@@ -64,7 +64,9 @@ struct Exchange {
   std::unique_ptr<PassedLogin> passed_login;  // null unless the filters need the name of a login there
   std::chrono::milliseconds delay{0};  // for which to_server holds requests back, and the client is not read
   std::unique_ptr<compare::Tap> tap;   // while the requests also go to a second cluster
-  std::function<bool()> stands_in;  // whether the client takes the upstream for another broker; may be empty
+  // Whether the client takes the upstream for another broker; may be empty. A broker that the metadata lacks
+  // counts only if the client has named it.
+  std::function<bool(bool is_named)> stands_in;
   std::shared_ptr<LiveConnection> live;  // set when the connection opens
   Resume resume;               // continues the direction that has paused for a lookup of the filters
   bool request_waits = false;  // for such a lookup, a limit, pieces, or the answer to a passed login

@@ -513,7 +513,9 @@ void RelayedConnection::connected(int socket) {
   const std::int32_t expected = broker();
   if (route_.upstreams.brokers().upstream_of(expected) == upstream_) upstream_broker_ = expected;
   if (upstream_broker_ < 0) {
-    exchange_.stands_in = [this] { return stands_in() && !route_.upstreams.brokers().is_absent(broker()); };
+    exchange_.stands_in = [this](bool is_named) {
+      return stands_in() && (is_named || !route_.upstreams.brokers().is_absent(broker()));
+    };
   }
   expect_answer(upstream_);
   arm_read(server_);

@@ -111,7 +111,7 @@ FrameAction RequestRelay::on_head(ByteView head, std::size_t size) {
     return {FrameAction::Kind::kFail, 0,
             concat("the proxy does not forward ", name, " requests of version ", version)};
   }
-  if (exchange_.stands_in && is_about_its_broker(key) && exchange_.stands_in())
+  if (exchange_.stands_in && is_about_its_broker(key) && exchange_.stands_in(/*is_named=*/false))
     return {FrameAction::Kind::kFail, 0, std::string(kUnreachable)};
   if (context_.comparison)
     context_.comparison->attend(exchange_.tap, *exchange_.live, exchange_.pending.empty());
@@ -328,7 +328,8 @@ std::string RequestRelay::take_api_versions(ByteView frame) {
       !request.decode(reader, version))
     return "malformed ApiVersions request";
   // Another broker would tell the client to bootstrap again, which can end a consumer of Kafka 4.4.0.
-  if (request.node_id != -1 && exchange_.stands_in && exchange_.stands_in()) return std::string(kUnreachable);
+  if (request.node_id != -1 && exchange_.stands_in && exchange_.stands_in(/*is_named=*/true))
+    return std::string(kUnreachable);
   if (version >= kFirstApiVersionsWithSoftware)
     exchange_.live->set_software(std::move(request.client_software_name),
                                  std::move(request.client_software_version));

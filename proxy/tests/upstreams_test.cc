@@ -35,6 +35,7 @@ class TwoBrokers {
         node.host = "127.0.0.1";
         node.port = port;
       }
+      if (is_first_fenced) response.brokers.erase(response.brokers.begin());
       return response;
     });
     server.answer<protocol::ListGroupsRequest, protocol::ListGroupsResponse>([name](const auto&) {
@@ -50,6 +51,7 @@ class TwoBrokers {
   std::array<std::atomic<std::uint16_t>, 2> ports_{};
 
  public:
+  std::atomic<bool> is_first_fenced = false;
   std::array<std::optional<client::FakeServer>, 2> servers;  // last, since they use the other members
 };
 
@@ -107,6 +109,24 @@ TEST_F(UpstreamsTest, AConnectionLeavesTheStandInWhenItsBrokerIsBack) {
   EXPECT_TRUE(meanwhile.closed_within(milliseconds(20'000)));
   EXPECT_EQ(served_on(port()), "old1");
   EXPECT_EQ(served_by(elsewhere), "old2");
+}
+
+TEST_F(UpstreamsTest, NoOtherBrokerAnswersAClientThatNamesAFencedOne) {
+  start(cluster_);
+  wait_for_brokers(old_);
+  old_.servers[0].reset();
+  old_.is_first_fenced = true;
+  EXPECT_EQ(served_on(port()), "old2");
+  ASSERT_TRUE(brokers().is_absent(1));
+  TestClient naming(port());
+  protocol::ApiVersionsRequest versions;
+  versions.cluster_id = "old";
+  versions.node_id = 1;
+  naming.send_frame(as_text(Caller::frame(versions, 5)));
+  EXPECT_EQ(naming.read_frame(), std::nullopt);
+  TestClient listing(port());
+  listing.send_frame(as_text(Caller::frame(protocol::ListGroupsRequest(), 4)));
+  EXPECT_NE(listing.read_frame(), std::nullopt) << "the port also serves the bootstrap";
 }
 
 TEST_F(UpstreamsTest, NewClientsAvoidABrokerThatHangs) {
