@@ -514,7 +514,9 @@ void RelayedConnection::connected(int socket) {
   if (route_.upstreams.brokers().upstream_of(expected) == upstream_) upstream_broker_ = expected;
   if (upstream_broker_ < 0) {
     exchange_.stands_in = [this](bool is_named) {
-      return stands_in() && (is_named || !route_.upstreams.brokers().is_absent(broker()));
+      const BrokerDirectory& brokers = route_.upstreams.brokers();
+      // A broker of a replaced cluster has no address. Its clients should bootstrap again at once.
+      return stands_in() && (!brokers.is_absent(broker()) || (is_named && brokers.upstream_of(broker())));
     };
   }
   expect_answer(upstream_);
