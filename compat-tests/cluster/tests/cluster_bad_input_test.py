@@ -61,7 +61,7 @@ def test_foreign_directory(cluster):
 
 
 def test_duplicate_id(cluster, stack, note):
-    """A second process with the id of a node ends with an error. The active controller logs that once."""
+    """A second process with the id of a node ends with an error. The active controller logs that at most once."""
     active = cluster.active_controller()
     log = cluster.brokers[active].log
     with Writer(cluster, "beside-duplicates") as writer:
@@ -73,8 +73,14 @@ def test_duplicate_id(cluster, stack, note):
             twin.launch()
             stack.callback(twin.stop)
             assert twin.process.wait(timeout=30) == 1
-            assert "another process with this node.id" in twin.log().splitlines()[-1]
-            assert log()[known:].count(f"Broker {number} at 127.0.0.1 cannot register") == 1
+            last = twin.log().splitlines()[-1]
+            refusals = log()[known:].count(f"Broker {number} at 127.0.0.1 cannot register")
+            # Its controller can notice the other process before its broker tries to register.
+            if f"Controller {number} runs already at another address" in last:
+                assert refusals <= 1
+            else:
+                assert "another process with this node.id" in last
+                assert refusals == 1
     assert cluster.active_controller() == active
     cluster.wait_in_sync("the duplicates")
     note(writer.check())
