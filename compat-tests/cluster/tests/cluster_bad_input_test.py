@@ -61,7 +61,7 @@ def test_foreign_directory(cluster):
 
 
 def test_duplicate_id(cluster, stack, note):
-    """A second process with the id of a node ends with an error. The active controller logs that at most once."""
+    """A second process with the id of a node ends with an error. The controller logs that at most once."""
     active = cluster.active_controller()
     log = cluster.brokers[active].log
     with Writer(cluster, "beside-duplicates") as writer:
