@@ -83,14 +83,14 @@ StorageResult<void> LogFlusher::flush_if_due() {
   return log_.inventory().has_news() ? log_.inventory().store() : StorageResult<void>();
 }
 
+// It covers the records of closed segments, but not their indexes. Those wait for the flush after the roll,
+// and recovery_start() stays before them until then.
 std::optional<LogFlusher::JointFlush> LogFlusher::begin_joint_flush() {
   const MutexLock flusher(log_.locks().flusher());
   if (log_.is_offline() || log_.folder().is_closed()) return std::nullopt;
   JointFlush flush;
   {
     const MutexLock state(log_.locks().state());
-    const auto& segments = log_.segment_list().all();
-    if (segments.size() > 1 && !segments[segments.size() - 2]->is_durable()) return std::nullopt;
     flush = {log_.log_end_offset(), log_.journal().suspensions(), log_.folder().changes(),
              log_.leader_epochs().changes()};
   }

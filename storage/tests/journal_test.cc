@@ -150,6 +150,25 @@ TEST(Journal, CheckpointsAndStartsFlushManyLogsTogether) {
     }
 }
 
+TEST(Journal, AStartFlushesManyRolledLogsTogether) {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    SCOPED_TRACE(seed);
+    NewLogsDisk disk(seed);
+    disk.config->segment_bytes = static_cast<std::int32_t>(make_batch({}).size());
+    for (std::int32_t i = 0; i < 20; ++i) disk.commit(i, 4);
+    ASSERT_EQ(disk.log(0)->segment_list().copy().size(), 4u);
+    EXPECT_LE(disk.count_syncs([&] { disk.crash(CrashLoss::kNothing); }), 20);
+    EXPECT_TRUE(disk.journals().empty());
+    if (seed % 3 == 1) disk.logs->flush_due_logs();
+    if (seed % 3 == 2) disk.logs->shutdown(1);
+    disk.crash(seed % 2 == 0 ? CrashLoss::kRandom : CrashLoss::kAllUnsynced);
+    for (std::int32_t i = 0; i < 20; ++i) {
+      EXPECT_EQ(disk.log(i)->log_end_offset(), 4);
+      EXPECT_EQ(disk.log(i)->segment_list().copy().size(), 4u);
+    }
+  }
+}
+
 TEST(Journal, AStopAfterACheckpointClosesManyLogsTogether) {
   NewLogsDisk disk;
   for (std::int32_t i = 0; i < 60; ++i) disk.commit(i);
