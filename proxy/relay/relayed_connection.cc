@@ -516,7 +516,9 @@ void RelayedConnection::connected(int socket) {
     exchange_.stands_in = [this](bool is_named) {
       const BrokerDirectory& brokers = route_.upstreams.brokers();
       // A broker of a replaced cluster has no address. Its clients should bootstrap again at once.
-      return stands_in() && (!brokers.is_absent(broker()) || (is_named && brokers.upstream_of(broker())));
+      return stands_in() &&
+             (!brokers.is_absent(broker()) ||
+              (is_named && std::ranges::count(brokers.brokers(), broker(), &KnownBroker::id) > 0));
     };
   }
   expect_answer(upstream_);

@@ -72,6 +72,15 @@ class UpstreamsTest : public LoginProxyTest {
     TestClient client(port, host);
     return served_by(client);
   }
+  // Whether a client gets an answer when it expects broker 1 of the old cluster.
+  bool answers_for_first_broker() {
+    TestClient naming(port());
+    protocol::ApiVersionsRequest versions;
+    versions.cluster_id = "old";
+    versions.node_id = 1;
+    naming.send_frame(as_text(Caller::frame(versions, 5)));
+    return naming.read_frame().has_value();
+  }
   const BrokerDirectory& brokers() { return proxy_->clusters().front()->brokers(); }
   void wait_for_brokers(const TwoBrokers& of) {
     ASSERT_TRUE(client::wait_until([&] { return brokers().upstream_of(2) == of.address(1); }));
@@ -98,12 +107,7 @@ TEST_F(UpstreamsTest, AConnectionLeavesTheStandInWhenItsBrokerIsBack) {
   TestClient listing(port());
   listing.send_frame(as_text(Caller::frame(protocol::ListGroupsRequest(), 4)));
   EXPECT_EQ(listing.read_frame(), std::nullopt) << "the groups of broker 2 are not those of broker 1";
-  TestClient naming(port());
-  protocol::ApiVersionsRequest versions;
-  versions.cluster_id = "old";
-  versions.node_id = 1;
-  naming.send_frame(as_text(Caller::frame(versions, 5)));
-  EXPECT_EQ(naming.read_frame(), std::nullopt) << "broker 2 would answer with REBOOTSTRAP_REQUIRED";
+  EXPECT_FALSE(answers_for_first_broker()) << "broker 2 would answer with REBOOTSTRAP_REQUIRED";
   EXPECT_FALSE(meanwhile.closed_within(milliseconds(2'500))) << "while the broker is away";
   old_.start(0);
   EXPECT_TRUE(meanwhile.closed_within(milliseconds(20'000)));
@@ -118,15 +122,27 @@ TEST_F(UpstreamsTest, NoOtherBrokerAnswersAClientThatNamesAFencedOne) {
   old_.is_first_fenced = true;
   EXPECT_EQ(served_on(port()), "old2");
   ASSERT_TRUE(brokers().is_absent(1));
-  TestClient naming(port());
-  protocol::ApiVersionsRequest versions;
-  versions.cluster_id = "old";
-  versions.node_id = 1;
-  naming.send_frame(as_text(Caller::frame(versions, 5)));
-  EXPECT_EQ(naming.read_frame(), std::nullopt);
+  EXPECT_FALSE(answers_for_first_broker());
   TestClient listing(port());
   listing.send_frame(as_text(Caller::frame(protocol::ListGroupsRequest(), 4)));
   EXPECT_NE(listing.read_frame(), std::nullopt) << "the port also serves the bootstrap";
+}
+
+TEST_F(UpstreamsTest, AfterARestartOnlyTheClientsOfAReplacedClusterAreToldToBootstrapAgain) {
+  TwoBrokers fresh("new");
+  ProxySettings settings{.clusters = {cluster_}, .state_file = folder_ + "/state.json", .threads = 1};
+  run(settings);
+  ASSERT_TRUE(client::wait_until(
+      [&] { return read_state(settings.state_file).value().brokers["default"].brokers.size() == 2; }));
+  old_.servers[0].reset();
+  old_.is_first_fenced = fresh.is_first_fenced = true;
+  for (const bool is_replaced : {false, true}) {
+    if (is_replaced) settings.clusters[0].bootstrap_servers = {fresh.address(1)};
+    run(settings);
+    EXPECT_EQ(served_on(port()), is_replaced ? "new2" : "old2");
+    ASSERT_TRUE(brokers().is_absent(1));
+    EXPECT_EQ(answers_for_first_broker(), is_replaced);
+  }
 }
 
 TEST_F(UpstreamsTest, NewClientsAvoidABrokerThatHangs) {
