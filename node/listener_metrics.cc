@@ -3,7 +3,6 @@
 #include <string>
 
 #include "common/strings/text.h"
-#include "network/event_loop.h"
 #include "network/io_threads.h"
 #include "node/changing_listeners.h"
 
@@ -11,18 +10,17 @@ namespace barnabas::node {
 
 ListenerMetrics::ListenerMetrics(MetricsRegistry& registry, const ChangingListeners& listeners,
                                  const network::IoThreads& threads, const Clock& clock)
-    : listeners_(listeners), threads_(threads), idle_(clock, [&threads] {
-        double seconds = 0;
-        for (std::size_t index = 0; index < threads.size(); ++index) seconds += threads.cpu_seconds(index);
-        return seconds;
-      }) {
-  measure_new_threads();
+    : listeners_(listeners),
+      threads_(threads),
+      idle_(clock,
+            [&threads] {
+              double seconds = 0;
+              for (std::size_t index = 0; index < threads.size(); ++index)
+                seconds += threads.cpu_seconds(index);
+              return seconds;
+            }),
+      pauses_(threads) {
   registration_ = registry.collect([this](MetricsWriter& writer) { write(writer); });
-}
-
-void ListenerMetrics::measure_new_threads() {
-  while (pauses_.size() < threads_.size())
-    pauses_.push_back(threads_.shared_loop(pauses_.size())->measure_pauses());
 }
 
 void ListenerMetrics::write(MetricsWriter& writer) {
@@ -34,11 +32,7 @@ void ListenerMetrics::write(MetricsWriter& writer) {
                "Share of time that the I/O threads, which handle requests, were idle, 0 to 1.", {}, idle);
   writer.counter("kafka_server_kafkarequesthandlerpool_requesthandleravgidlepercent_total",
                  "Nanoseconds that the I/O threads were idle, on average.", {}, idle_.idle_ns());
-  measure_new_threads();
-  for (std::size_t index = 0; index < pauses_.size(); ++index)
-    writer.average_and_max("barnabas_io_thread_pause_seconds",
-                           "Time until a busy I/O thread polls its sockets again.",
-                           {{"thread", concat(index)}}, *pauses_[index]);
+  pauses_.write(writer);
   for (const auto& listener : listeners_.all()) {
     for (std::size_t thread = 0; thread < threads; ++thread) {
       writer.gauge("kafka_server_socket_server_metrics_connection_count", "Open connections.",

@@ -4,10 +4,7 @@
 #include "node/idle_share.h"
 
 #include "common/monitoring/metrics.h"
-
-namespace barnabas::network {
-class IoThreads;
-}  // namespace barnabas::network
+#include "network/pause_metric.h"
 
 namespace barnabas::node {
 
@@ -21,13 +18,12 @@ class ListenerMetrics {
                   const network::IoThreads& threads, const Clock& clock);
 
  private:
-  void measure_new_threads();
   void write(MetricsWriter& writer);
 
   const ChangingListeners& listeners_;
   const network::IoThreads& threads_;
-  IdleShare idle_;                                      // guarded by the registry's lock
-  std::vector<std::shared_ptr<const Summary>> pauses_;  // likewise; by thread
+  IdleShare idle_;  // guarded by the registry's lock
+  network::PauseMetric pauses_;
   MetricsRegistration registration_;
 };
 

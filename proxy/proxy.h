@@ -14,6 +14,7 @@
 #include "common/result.h"
 #include "network/io_threads.h"
 #include "network/listener.h"
+#include "network/pause_metric.h"
 #include "proxy/settings.h"
 #include "proxy/state_file.h"
 #include "proxy/switch/cutover_check.h"
@@ -69,6 +70,7 @@ class Proxy {
   EndpointRules endpoint_rules() const;
   const Clock& clock() const { return clock_; }
   Scheduler& scheduler() { return threads_; }
+  network::PauseMetric& pauses() const { return pauses_; }
   // Those of the HTTP endpoint. Each cluster has its own.
   security::CertificateWatch& certificates() const { return certificates_; }
 
@@ -100,6 +102,7 @@ class Proxy {
   const std::string state_file_;
   Mutex saving_ ACQUIRED_BEFORE(mutex_);
   network::IoThreads threads_;
+  mutable network::PauseMetric pauses_{threads_};
   network::NetworkResources resources_;
   network::ListenerOptions options_;
   mutable Mutex mutex_;

@@ -84,6 +84,7 @@ PackedText proxy_metrics(const Proxy& proxy) {
   MetricsWriter writer(proxy.clock().monotonic_ms());
   write_process_metrics(writer);
   write_version_metric(writer, client::own_version());
+  proxy.pauses().write(writer);
   security::CertificateTerms terms = proxy.certificates().terms();
   for (const auto& cluster : proxy.clusters()) {
     write_cluster(writer, *cluster);
