@@ -83,8 +83,6 @@ StorageResult<void> LogFlusher::flush_if_due() {
   return log_.inventory().has_news() ? log_.inventory().store() : StorageResult<void>();
 }
 
-// It covers the records of closed segments, but not their indexes. Those wait for the flush after the roll,
-// and recovery_start() stays before them until then.
 std::optional<LogFlusher::JointFlush> LogFlusher::begin_joint_flush() {
   const MutexLock flusher(log_.locks().flusher());
   if (log_.is_offline() || log_.folder().is_closed()) return std::nullopt;
@@ -103,6 +101,13 @@ void LogFlusher::end_joint_flush(const JointFlush& flush) {
   if (log_.is_offline() || log_.folder().is_closed()) return;
   const MutexLock state(log_.locks().state());
   if (log_.journal().suspensions() != flush.suspensions) return;
+  // These were closed before the beginning. A roll or a recovery had then written their indexes and
+  // snapshots.
+  const auto& segments = log_.segment_list().all();
+  for (std::size_t next = 1; next < segments.size() && segments[next]->base_offset() < flush.end; ++next) {
+    if (!segments[next - 1]->is_durable()) log_.inventory().note_news();
+    segments[next - 1]->set_durable(true);
+  }
   log_.folder().note_synced(flush.folder_changes);
   log_.leader_epochs().note_synced(flush.epoch_changes);
   log_.offsets().set_recovery_point(std::max(log_.recovery_point(), flush.end));

@@ -159,6 +159,8 @@ TEST(Journal, AStartFlushesManyRolledLogsTogether) {
     ASSERT_EQ(disk.log(0)->segment_list().copy().size(), 4u);
     EXPECT_LE(disk.count_syncs([&] { disk.crash(CrashLoss::kNothing); }), 20);
     EXPECT_TRUE(disk.journals().empty());
+    const auto flush_first_log = [&] { ASSERT_TRUE(disk.log(0)->flusher().flush()); };
+    EXPECT_EQ(disk.count_syncs(flush_first_log), 0);
     if (seed % 3 == 1) disk.logs->flush_due_logs();
     if (seed % 3 == 2) disk.logs->shutdown(1);
     disk.crash(seed % 2 == 0 ? CrashLoss::kRandom : CrashLoss::kAllUnsynced);
@@ -214,6 +216,16 @@ TEST(Journal, AJointFlushCoversNothingThatHappensAfterItsSync) {
     const MutexLock state(log->locks().state());
     EXPECT_TRUE(log->leader_epochs().is_dirty());
   }
+}
+
+TEST(Journal, AJointFlushCoversNoSegmentThatIsClosedAfterItsSync) {
+  NewLogsDisk disk;
+  const std::shared_ptr<Log> log = disk.log(0);
+  disk.commit(0, 2);
+  const auto flush = log->flusher().begin_joint_flush();
+  ASSERT_TRUE(flush && disk.files.sync_all("/d1") && log->roll());
+  log->flusher().end_joint_flush(*flush);
+  EXPECT_EQ(log->flusher().recovery_start(), 0) << "the indexes are written after the sync";
 }
 
 TEST(Journal, NewLogsThatExceedTheReserveSyncTheirOwnFiles) {
