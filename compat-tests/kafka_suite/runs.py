@@ -32,9 +32,12 @@ def run_jvm(methods: list[str], folder: Path, limit: int) -> tuple[list[dict[str
     events, log = folder / "events.jsonl", folder / "jvm.log"
     (folder / "tmp").mkdir(parents=True)
     events.touch()
-    options = ("-Xmx768m", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
-               f"-Djava.io.tmpdir={folder}/tmp", "-Djava.net.preferIPv4Stack=true",
-               "-Dlog4j2.disable.jmx=true", f"-Dlog4j2.configurationFile={jars.HERE}/log4j2.properties",
+    # Mockito would attach this through /tmp/.java_pidN, and each namespace has a JVM with the same id.
+    agent = max(jars.HOME.glob("libs/byte-buddy-agent-*.jar"))
+    options = (f"-javaagent:{agent}", "-Xmx768m", "-XX:+UnlockDiagnosticVMOptions",
+               "-XX:-BytecodeVerificationRemote", f"-Djava.io.tmpdir={folder}/tmp",
+               "-Djava.net.preferIPv4Stack=true", "-Dlog4j2.disable.jmx=true",
+               f"-Dlog4j2.configurationFile={jars.HERE}/log4j2.properties",
                "--add-opens=java.security.jgss/sun.security.krb5=ALL-UNNAMED",
                f"-XX:TieredStopAtLevel={4 if MAKES_KEYS.search(methods[0]) else 1}")
     command = [*ISOLATED, *jars.java("suite.Runner", events, *methods, options=options)]

@@ -78,7 +78,7 @@ public final class RemoteStore {
                 if (event instanceof RemoteLogSegmentMetadata segment) {
                     segments.put(segment.remoteLogSegmentId(), segment);
                 } else if (event instanceof RemoteLogSegmentMetadataUpdate update
-                    && update.brokerId() == config.nodeId() && repeated.add(update)) {
+                    && brokerOf(update) == config.nodeId() && repeated.add(update)) {
                     repeat(segments.get(update.remoteLogSegmentId()), update.state());
                 }
             }
@@ -87,6 +87,14 @@ public final class RemoteStore {
         } catch (IOException | RemoteStorageException failure) {
             failure.printStackTrace(); // the test fails if it waits for this event
         }
+    }
+
+    /** Any broker of Barnabas may delete the objects of a deleted topic. Tests expect the one that uploaded them. */
+    private int brokerOf(RemoteLogSegmentMetadataUpdate update) {
+        String folder = update.topicIdPartition().topicPartition().toString();
+        boolean isDeleted = update.state() == RemoteLogSegmentState.DELETE_SEGMENT_FINISHED
+            && config.logDirs().stream().noneMatch(directory -> new File(directory, folder).exists());
+        return isDeleted ? segments.get(update.remoteLogSegmentId()).brokerId() : update.brokerId();
     }
 
     private void repeat(RemoteLogSegmentMetadata segment, RemoteLogSegmentState state) throws RemoteStorageException {
