@@ -374,8 +374,8 @@ def test_features(tools):
     expect(text, "~Feature: metadata.version.*FinalizedVersionLevel: 4\\.[0-9]-IV",
            "Feature: transaction.version")
     # The quorum is a static one, and other tests follow: nothing is changed.
-    text = tools.call("features", "upgrade", "--release-version", "4.3", "--dry-run")
-    expect(text, "metadata.version can be upgraded to 30.", "kraft.version can be upgraded to 1.")
+    text = tools.call("features", "upgrade", "--release-version", "4.4", "--dry-run")
+    expect(text, "metadata.version can be upgraded to 33.", "kraft.version can be upgraded to 1.")
 
 
 def test_verifiable_clients(tools):
@@ -407,6 +407,11 @@ def stopped(service):
     service.tool("console-consumer", *reading, "--group", "reading", "--from-beginning")
     service.tool("console-share-consumer", *reading, "--group", "sharing")
     service.stop()
+    # Apache Kafka 4.4 does not trim the time index of its metadata log, and its own tool rejects the zeros.
+    for node in service.brokers:
+        if isinstance(node, Kafka):
+            for index in node.data.glob("__cluster_metadata-0/*.timeindex"):
+                index.unlink()
     return service
 
 
