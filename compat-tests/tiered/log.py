@@ -209,10 +209,14 @@ class Log:
         eventually("the closed segments leave the disks", is_done)
         return self
 
+    def segment_objects(self, store: Store) -> list[str]:
+        """Leaves out the state of the log, which a broker writes some time after a segment."""
+        return [key for key in store.objects(self.name) if "log-state.json" not in key]
+
     def wait_remote(self, *offsets: int) -> None:
         """Waits until the store has these segments, each once, and no parts of others."""
         def is_tidy() -> bool:
-            keys = [Path(key) for key in self.store.objects(self.name) if "log-state.json" not in key]
+            keys = [Path(key) for key in self.segment_objects(self.store)]
             parts = Counter(key.stem for key in keys)
             return (sorted(int(stem[:20]) for stem in parts) == list(offsets)
                     and (isinstance(self.store, KafkaFolder) or set(parts.values()) <= {3}))

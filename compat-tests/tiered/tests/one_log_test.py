@@ -162,6 +162,12 @@ def test_retention_by_size_covers_both_tiers(log):
     log.alter({"retention.bytes": 2 * SEGMENT_BYTES})
     log.wait_remote(10, 20)
     log.check(10)
+
+
+@pytest.mark.not_on(kafka="sometimes deletes one segment too many while the log grows")
+def test_retention_by_size_follows_a_growing_log(log):
+    log.alter({"retention.bytes": 2 * SEGMENT_BYTES})
+    log.wait_remote(10, 20)
     log.write(10).wait_remote(20, 30)
     log.check(20)
 

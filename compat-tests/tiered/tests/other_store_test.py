@@ -94,11 +94,11 @@ def test_a_copy_of_the_store_takes_its_place(start, tmp_path, has_identity):
     copy = Folder(shutil.copytree(log.store.root, tmp_path / "new"))
     if not has_identity:
         remove_identity(copy)
-    before = copy.objects(log.name)
+    before = log.segment_objects(copy)
     restart(log, copy)
     log.alter(KEEPS_NONE)
     log.offloaded().check()
-    assert copy.objects(log.name) == before
+    assert log.segment_objects(copy) == before
     assert REFUSAL not in log.leader().log()
 
 
@@ -122,7 +122,7 @@ def test_an_incomplete_copy_of_the_store_is_completed_from_the_disk(start, tmp_p
 def test_a_broker_with_a_store_of_its_own_replaces_no_copy_of_the_others(start, tmp_path):
     right, own = Folder(tmp_path / "right"), Folder(tmp_path / "own")
     log = copied(start("three", store=right))
-    before, leader = right.objects(log.name), log.leader()
+    before, leader = log.segment_objects(right), log.leader()
     stop(log)
     own.root.mkdir(exist_ok=True)
     for file in right.root.glob("barnabas-store-*"):
@@ -134,7 +134,7 @@ def test_a_broker_with_a_store_of_its_own_replaces_no_copy_of_the_others(start, 
     asked = replace(log.service, endpoints=[log.service.endpoints[log.service.brokers.index(leader)]])
     wait("the leader misses the copies", lambda: metric(asked, "barnabas_remote_read_errors") > 8)
     assert not [name for name in own.objects(log.name) if name.endswith(".log")]
-    assert right.objects(log.name) == before
+    assert log.segment_objects(right) == before
 
 
 def test_a_volume_goes_away_under_a_running_broker(start, tmp_path):
