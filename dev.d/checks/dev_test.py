@@ -7,11 +7,12 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
-TOOLS = ["bash", "cat", "cp", "dirname", "env", "find", "grep", "mkdir", "mktemp", "nproc", "paste", "rm",
-         "sed", "sort", "stat", "tail", "tee"]
+TOOLS = ["bash", "cat", "cp", "dirname", "env", "find", "flock", "grep", "mkdir", "mktemp", "nproc", "paste",
+         "rm", "sed", "sleep", "sort", "stat", "tail", "tee"]
 
 
 class Dev(unittest.TestCase):
@@ -155,11 +156,16 @@ class Dev(unittest.TestCase):
         (self.root / "dev.d/packaging/notices.sh").unlink()
         self.tool("notices", "echo notices")
         (self.root / "dev.d/packaging/notices.sh").symlink_to(self.tools / "notices")
-        self.tool("docker", "case $* in build*) [ -f build/image/barnabas -a -s build/image/copyright ] ;; "
+        self.tool("docker", "case $* in build*) sleep $PAUSE; "
+                            "[ -f build/image/barnabas -a -s build/image/copyright ] ;; "
                             "*format*) echo 45000000 ;; esac")
-        done = self.dev("image", BARNABAS_SYSTEM=self.system("debian", 12))
+        system = self.system("debian", 12)
+        with ThreadPoolExecutor() as pool:  # the quicker of two runs must leave the files of the other
+            runs = [pool.submit(self.dev, "image", BARNABAS_SYSTEM=system, PAUSE=pause)
+                    for pause in ("0.2", "0.5")]
         report = "images barnabas and barnabas:swap: 45 MB unpacked; the program is 2 MB before stripping\n"
-        self.assertEqual(done.stdout, report, done.stderr)
+        for done in (run.result() for run in runs):
+            self.assertEqual(done.stdout, report, done.stderr)
         self.assertFalse((self.root / "build/image").exists())
 
     def test_run_names_docker_where_it_cannot_build(self):
