@@ -292,7 +292,7 @@ def test_acls(new_stack):
     wait("the ACL of Kafka's tool", lambda: visible() == ["orders", "wages"])
     stack.write("kept", 1)
     acls(ours, "--add --deny-principal User:* --topic wa --resource-pattern-type prefixed")
-    assert visible() == ["orders"]
+    wait("the ACL of our tool", lambda: visible() == ["orders"])
     assert acls(ours, "--list") == acls(theirs, "--list")
     stack.zookeeper.stop()
     stack.stop_brokers()
