@@ -102,6 +102,7 @@ def test_a_member_that_its_group_refuses(service, name, first, second, words):
         assert findings(service.endpoints, name) == []
         other.subscribe([name])
         finding = on_every_node(service, "refused-member", name)
+        other.poll(0.5)  # librdkafka can hang if a static member closes before it has taken its assignment
     assert words in finding["summary"] + finding["evidence"]
 
 
