@@ -81,6 +81,9 @@ final class Settings {
         if (Runner.testClass.startsWith("kafka.server.")) { // its tests of groups compare the intervals of heartbeats
             values.put("barnabas.group.prompt.rebalance", "false");
         }
+        if (Runner.testClass.endsWith(".PlaintextAdminIntegrationTest")) { // a fetch must be the first to find damage
+            values.put("barnabas.log.check.bytes.per.second", "0");
+        }
     }
 
     void write(Path file, Map<String, String> further) throws IOException {
