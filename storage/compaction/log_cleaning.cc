@@ -221,6 +221,10 @@ StorageResult<void> LogCleaning::exchange() {
   if (!modified) return read_failure(*group.back(), modified.error());
   if (auto done = output.finish(*modified); !done) return done;
   if (auto done = settle(); !done) return done;
+  // The leader epochs were copied unchecked.
+  const auto is_unchecked = [](const SegmentPtr& one) { return !one->order().is_checked(0, one->size()); };
+  if (std::ranges::any_of(group, is_unchecked))
+    for (const SegmentPtr& segment : output.segments()) segment->order().distrust_first(segment->size());
   const auto replaced = replace_segments(log_, plan_.view, group, output.segments());
   if (!replaced) {
     // The replacement may be incomplete. Recovery handles its files, so they must not be deleted here.

@@ -41,7 +41,7 @@ StorageResult<void> LogPatch::prepare() {
   if (auto done = log_.flusher().flush(); !done) return done;
   if (auto done = repair_.mark_removed(); !done) return done;
   view_ = log_.cleaning_view();
-  epochs_ = epochs_of(log_);
+  epochs_ = log_.leader_epochs().copy();
   offset_ = follows_guide_ ? 0 : damage_.from;
   if (view_->segments.empty()) return {};
   skip_removed_segments();

@@ -24,13 +24,6 @@ constexpr std::string_view kLossName = "barnabas.lost";
 
 }  // namespace
 
-LeaderEpochCache epochs_of(const Log& log) {
-  LeaderEpochCache epochs;
-  for (const EpochEntry& entry : log.leader_epochs().entries())
-    epochs.assign(entry.epoch, entry.start_offset);
-  return epochs;
-}
-
 StorageResult<void> LogRepair::store(std::optional<Damage> damage) {
   log_.health().set_damage(std::move(damage));
   return log_.inventory().write(INT64_MAX, {}, true);
@@ -104,7 +97,8 @@ StorageResult<bool> LogRepair::replace_with_markers(const CleaningView& view,
   const CleaningView now = log_.cleaning_view();
   if (now.truncations != view.truncations || std::ranges::count(now.segments, segment) == 0) return false;
   const std::int64_t end = now.end_of(now.index_of(segment->base_offset()));
-  SalvagePlan plan{segment, {0, content.bytes, segment->base_offset(), end}, end, end, epochs_of(log_)};
+  SalvagePlan plan{
+      segment, {0, content.bytes, segment->base_offset(), end}, end, end, log_.leader_epochs().copy()};
   plan.patched = &content;
   return salvage_segment(log_, log_.environment(), now, plan);
 }
@@ -165,7 +159,7 @@ StorageResult<bool> LogRepair::salvage() {
   if (const auto all = log_.segment_list().copy(); !all.empty() && all.back()->base_offset() < until)
     if (const auto rolled = log_.roll(); !rolled) return std::unexpected(rolled.error());
   CleaningView view = log_.cleaning_view();
-  const LeaderEpochCache known_epochs = epochs_of(log_);
+  const LeaderEpochCache known_epochs = log_.leader_epochs().copy();
   std::map<std::int64_t, ProducerEntry> unended;
   for (std::size_t i = view.index_of(known->from); i + 1 < view.segments.size(); ++i) {
     if (view.segments[i]->base_offset() >= until) break;

@@ -15,8 +15,6 @@ namespace barnabas::storage {
 // Has the offset below which an operator has removed the segments, unless they were copied back.
 inline constexpr std::string_view kRemovedName = "barnabas.removed";
 
-LeaderEpochCache epochs_of(const Log& log);
-
 // Log::append_as_follower for any number of batches, which may need several segments. If the log ends inside
 // the first batch, that batch replaces the end. Fillers among them are noted as a loss.
 // After kWouldWait, the log is unchanged.

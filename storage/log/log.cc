@@ -547,26 +547,35 @@ struct Log::ReadPlan {
         IoError{EILSEQ, concat("a batch before offset ", next_base, " has another offset than it had")});
   }
 
-  IoResult<void> check_order(const Log& log, std::int64_t start, std::int64_t stop) const {
+  // Returns the batches near this range whose leader epoch the reader must correct.
+  IoResult<std::vector<WrongEpoch>> check_order(const Log& log, std::int64_t start, std::int64_t stop) const {
+    OrderFindings findings;
     if (!segment->order().is_checked(start, stop) && segment_end > 0) {
       if (log.config()->cleanup_compact) segment->order().note_gap();
-      if (auto done = check_neighbors(log, stop); !done) return done;
+      // Known damage would look like a gap, and need not be found again.
+      OffsetOrder unnoted;
+      auto found = check_neighbors(log, is_damaged ? unnoted : segment->order(), stop);
+      if (!found && (!is_damaged || found.error().code == EAGAIN)) return std::unexpected(found.error());
+      if (found) findings = std::move(*found);
     }
-    return !last && segment->order().may_have_moved(segment_end) ? check_sum(log) : IoResult<void>();
+    if (findings.disorder && !is_damaged) {
+      log.suspect(std::max(*findings.disorder, offset - 1));
+      return std::unexpected(
+          IoError{EILSEQ, concat("the offsets after ", *findings.disorder, " are out of order")});
+    }
+    if (!last && segment->order().may_have_moved(segment_end))
+      if (auto done = check_sum(log); !done) return std::unexpected(done.error());
+    if (!findings.wrong_epochs.empty() && !is_damaged) log.suspect(findings.wrong_epochs.front().offset);
+    return std::move(findings.wrong_epochs);
   }
 
-  IoResult<void> check_neighbors(const Log& log, std::int64_t stop) const {
-    if (is_damaged) return {};
+  IoResult<OrderFindings> check_neighbors(const Log& log, OffsetOrder& order, std::int64_t stop) const {
     const auto position = segment->position_before(std::max(offset - 1, log.local_start_offset()));
     if (!position) return std::unexpected(position.error());
     const auto file = segment->file();
     if (!file) return std::unexpected(file.error());
     const FileRange range{*position, segment_end, segment->base_offset(), next_base};
-    const auto wrong = segment->order().check(**file, range, offset, stop);
-    if (!wrong) return std::unexpected(wrong.error());
-    if (!*wrong) return {};
-    log.suspect(std::max(**wrong, offset - 1));
-    return std::unexpected(IoError{EILSEQ, concat("the offsets after ", **wrong, " are out of order")});
+    return order.check(**file, range, offset, stop, log.leader_epochs().copy());
   }
 };
 
@@ -703,7 +712,8 @@ IoResult<void> Log::read_segment(ReadPlan& plan, std::int64_t max_bytes, bool mi
   }
   if (start >= end) {
     result.next_offset = std::max(result.next_offset, next_at_end);
-    return plan.check_order(*this, end, end);
+    if (auto done = plan.check_order(*this, end, end); !done) return std::unexpected(done.error());
+    return {};
   }
   std::int64_t stop = end, next = next_at_end;
   const std::int64_t limit = max_bytes < end - start ? start + std::max<std::int64_t>(0, max_bytes) : end;
@@ -717,16 +727,21 @@ IoResult<void> Log::read_segment(ReadPlan& plan, std::int64_t max_bytes, bool mi
       next = nothing_fits ? (*beyond)->next_offset : (*beyond)->base_offset;
     }
   }
-  if (auto done = plan.check_order(*this, start, stop); !done) return done;
+  const auto wrong_epochs = plan.check_order(*this, start, stop);
+  if (!wrong_epochs) return std::unexpected(wrong_epochs.error());
   auto file = segment.file();
   if (!file) return std::unexpected(file.error());
-  if ((*file)->can_be_sent()) {
+  if ((*file)->can_be_sent() && wrong_epochs->empty()) {
     result.records.append(FileSlice{*file, (*file)->descriptor(), start, stop - start});
   } else {
     Buffer bytes(static_cast<std::size_t>(stop - start));
     const auto got = (*file)->read_at(start, bytes);
     if (!got) return std::unexpected(got.error());
     bytes.resize(*got);
+    for (const WrongEpoch& wrong : *wrong_epochs)
+      if (const auto at = static_cast<std::size_t>(wrong.position - start);
+          wrong.position >= start && at + records::kBatchHeaderBytes <= bytes.size())
+        records::set_leader_epoch(std::span(bytes).subspan(at), wrong.right_epoch);
     result.records.append(SharedBytes::own(std::move(bytes)));
   }
   result.next_offset = next;

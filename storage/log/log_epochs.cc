@@ -20,6 +20,11 @@ std::vector<EpochEntry> LogEpochs::entries() const {
   return {entries.begin(), entries.end()};
 }
 
+LeaderEpochCache LogEpochs::copy() const {
+  const MutexLock state(locks_.state());
+  return epochs_;
+}
+
 StorageResult<void> LogEpochs::write(bool sync) {
   std::string text;
   {

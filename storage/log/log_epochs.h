@@ -22,6 +22,7 @@ class LogEpochs {
   std::optional<std::int32_t> epoch_of(std::int64_t offset) const;
   EpochEndOffset end_offset_for(std::int32_t epoch) const;
   std::vector<EpochEntry> entries() const;
+  LeaderEpochCache copy() const;
   const LeaderEpochCache& cache() const REQUIRES(log_state) { return epochs_; }
 
   // Takes the epochs that the file has.

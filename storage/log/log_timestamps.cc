@@ -42,6 +42,13 @@ IoResult<std::optional<TimestampOffset>> search_segment(const Segment& segment, 
   }
 }
 
+// No checksum covers the leader epoch of a batch.
+TimestampOffset with_known_epoch(const Log& log, TimestampOffset record) {
+  if (record.leader_epoch != -1)
+    record.leader_epoch = log.leader_epochs().epoch_of(record.offset).value_or(record.leader_epoch);
+  return record;
+}
+
 // After a compaction, another segment has its remaining records.
 bool has_left_log(const Log& log, const SegmentPtr& segment) {
   return !contains(log.segment_list().copy(), segment);
@@ -62,7 +69,7 @@ StorageResult<std::optional<TimestampOffset>> search_local(const Log& log, std::
       return fail(StorageErrorCode::kCorruptRecord, record.error().to_string());
     if (!record && log.folder().moved_since(renames, record.error())) return search_local(log, timestamp);
     if (!record) return log.folder().io_failure(record.error());
-    if (*record) return *record;
+    if (*record) return with_known_epoch(log, **record);
   }
   return std::nullopt;
 }
@@ -123,7 +130,8 @@ StorageResult<std::optional<TimestampOffset>> offset_of_max_timestamp(const Log&
   if (!record && (has_left_log(log, best) || log.folder().moved_since(renames, record.error())))
     return offset_of_max_timestamp(log);
   if (!record) return log.folder().io_failure(record.error());
-  return *record;
+  if (!*record) return std::nullopt;
+  return with_known_epoch(log, **record);
 }
 
 // Entries that expired before this process started have left no trace, except for the age of the log.

@@ -15,8 +15,10 @@ bool is_within(const records::BatchView& batch, std::int64_t from, std::int64_t 
 
 }  // namespace
 
-IoResult<std::optional<std::int64_t>> OffsetOrder::check(File& file, const FileRange& range,
-                                                         std::int64_t offset, std::int64_t stop) {
+IoResult<OrderFindings> OffsetOrder::check(File& file, const FileRange& range, std::int64_t offset,
+                                           std::int64_t stop, const LeaderEpochCache& epochs) {
+  OrderFindings findings;
+  std::optional<BatchScanner::Header> previous;
   BatchScanner scanner(file, range.position, range.end_position, BatchScanner::Depth::kHeaders);
   bool continues = range.position <= checked_to_;
   for (std::int64_t next = range.offset, before = next; scanner.batch_end() <= stop;) {
@@ -32,14 +34,19 @@ IoResult<std::optional<std::int64_t>> OffsetOrder::check(File& file, const FileR
       if (batch.base_offset() > next && (scanner.position() > range.position || range.position == 0))
         note_gap();
       before = std::exchange(next, batch.next_offset());
+      if (const auto epoch = corrected_epoch(epochs, scanner, previous))
+        findings.wrong_epochs.push_back({scanner.position(), batch.base_offset(), *epoch});
+      previous = {batch.base_offset(), batch.leader_epoch()};
     } else if (batch.base_offset() >= next || next + count > offset) {
-      return before;
+      findings.disorder = before;
+      return findings;
     } else {
       continues = false;  // The reader skips this batch anyway.
     }
   }
-  if (continues) checked_to_ = std::max<std::int64_t>(checked_to_, scanner.batch_end());
-  return std::nullopt;
+  if (continues && findings.wrong_epochs.empty())
+    checked_to_ = std::max<std::int64_t>(checked_to_, scanner.batch_end());
+  return findings;
 }
 
 IoResult<bool> OffsetOrder::has_moved(File& file, const FileRange& whole,
@@ -63,7 +70,6 @@ IoResult<bool> OffsetOrder::has_moved(File& file, const FileRange& whole,
   if (!outcome) return std::unexpected(outcome.error());
   // Other damage has a known place, and the records around it stay readable.
   const bool is_in_order = *outcome == ScanOutcome::kEnd;
-  if (is_in_order) checked_to_ = whole.end_position;
   sum_ = is_in_order && sum != expected_sum ? Sum::kWrong : Sum::kRight;
   return sum_ == Sum::kWrong;
 }

@@ -1,15 +1,28 @@
 // No checksum covers the offset of a batch. A consumer would take a changed one for a gap, and skip records.
-// So a read of the bytes that a start has found on the disk checks the order of their offsets.
+// So a read of the bytes that a start has found on the disk checks the order of their offsets. It also
+// checks their leader epochs, because a consumer would wait for a leader with a changed one.
 #pragma once
 
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "storage/log/sound_batches.h"
 
 namespace barnabas::storage {
+
+struct WrongEpoch {
+  std::int64_t position = 0;  // of the batch
+  std::int64_t offset = 0;
+  std::int32_t right_epoch = -1;
+};
+
+struct OrderFindings {
+  std::optional<std::int64_t> disorder = {};  // an offset shortly before batches that are out of order
+  std::vector<WrongEpoch> wrong_epochs = {};
+};
 
 // Belongs to one segment. Any thread may call it.
 class OffsetOrder {
@@ -23,10 +36,9 @@ class OffsetOrder {
     return start > unchecked_to_ || checked_to_ >= std::min<std::int64_t>(stop + 1, unchecked_to_);
   }
 
-  // Checks the batches of `range` up to the one at position `stop`, for a reader at `offset`. If they are out
-  // of order, it returns an offset shortly before the damage.
-  IoResult<std::optional<std::int64_t>> check(File& file, const FileRange& range, std::int64_t offset,
-                                              std::int64_t stop);
+  // Checks the batches of `range` up to the one at position `stop`, for a reader at `offset`.
+  IoResult<OrderFindings> check(File& file, const FileRange& range, std::int64_t offset, std::int64_t stop,
+                                const LeaderEpochCache& epochs);
 
   // In the gap that a compaction has left, a batch can move and stay in order. Only the sum of all offsets
   // shows that; see Segment::offsets_sum(). Until this check has passed, may_have_moved() is true for a file

@@ -29,6 +29,18 @@ IoResult<bool> is_message_set(File& file, std::int64_t position, std::int64_t en
   return ::crc32_z(0, body.data(), *rest) == load_be<std::uint32_t>(head.data() + records::kLogOverheadBytes);
 }
 
+std::optional<std::int32_t> corrected_epoch(const LeaderEpochCache& epochs, const BatchScanner& scanner,
+                                            const std::optional<BatchScanner::Header>& previous) {
+  const auto differs = [&epochs](const std::optional<BatchScanner::Header>& batch) {
+    return batch && batch->leader_epoch != -1 &&
+           epochs.epoch_of(batch->base_offset).value_or(batch->leader_epoch) != batch->leader_epoch;
+  };
+  const BatchScanner::Header current{scanner.batch().base_offset(), scanner.batch().leader_epoch()};
+  if (!differs(current) || differs(previous) || differs(scanner.peek_next().value_or(std::nullopt)))
+    return std::nullopt;
+  return epochs.epoch_of(current.base_offset);
+}
+
 SoundBatches::SoundBatches(File& file, const FileRange& range, std::size_t window_bytes)
     : file_(file), range_(range), window_bytes_(window_bytes), next_offset_(range.offset) {
   scanner_.emplace(file_, range_.position, range_.end_position, BatchScanner::Depth::kWhole, window_bytes_);
@@ -59,13 +71,7 @@ IoResult<const records::BatchView*> SoundBatches::next() {
 }
 
 std::optional<std::int32_t> SoundBatches::corrected_epoch(const LeaderEpochCache& epochs) const {
-  const auto differs = [&epochs](const std::optional<BatchScanner::Header>& batch) {
-    return batch && batch->leader_epoch != -1 &&
-           epochs.epoch_of(batch->base_offset).value_or(batch->leader_epoch) != batch->leader_epoch;
-  };
-  if (!differs(current_) || differs(previous_) || differs(scanner_->peek_next().value_or(std::nullopt)))
-    return std::nullopt;
-  return epochs.epoch_of(current_->base_offset);
+  return storage::corrected_epoch(epochs, *scanner_, previous_);
 }
 
 bool SoundBatches::fits(const records::BatchView& batch) const {

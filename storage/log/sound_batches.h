@@ -21,6 +21,11 @@ struct FileRange {
 // True if the bytes at `position` are a message of magic 0 or 1, not damage that looks like one.
 IoResult<bool> is_message_set(File& file, std::int64_t position, std::int64_t end);
 
+// The CRC does not cover the leader epoch. Returns the right one if the scanner's batch differs from
+// `epochs`. If a neighbor differs, too, then it is `epochs` that is wrong.
+std::optional<std::int32_t> corrected_epoch(const LeaderEpochCache& epochs, const BatchScanner& scanner,
+                                            const std::optional<BatchScanner::Header>& previous);
+
 // A batch is sound if its CRC is right and its offsets, which the CRC does not cover, fit between those of
 // its neighbors. Single-threaded; the file must outlive it.
 class SoundBatches {
@@ -38,8 +43,7 @@ class SoundBatches {
   std::int64_t end_position() const { return scanner_->batch_end(); }
   // The offset after the last sound batch.
   std::int64_t next_offset() const { return next_offset_; }
-  // The CRC does not cover the leader epoch. Returns the right one if the last batch differs from `epochs`.
-  // If its neighbors differ, too, then it is `epochs` that is wrong.
+  // For the batch that next() returned last.
   std::optional<std::int32_t> corrected_epoch(const LeaderEpochCache& epochs) const;
 
  private:

@@ -1,4 +1,4 @@
-// Damage that no checksum of a batch shows: old segments that have come back, and offsets in a gap.
+// Damage that no checksum of a batch shows: old segments that have come back, offsets and leader epochs.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -10,6 +10,7 @@
 #include "storage/damage/log_repair.h"
 #include "storage/directories/directory_check.h"
 #include "storage/log/inventory.h"
+#include "storage/log/log_timestamps.h"
 #include "storage/log/segment.h"
 #include "storage/tests/compaction_support.h"
 
@@ -296,6 +297,81 @@ TEST_F(CompactedFiles, NoReaderSkipsRecordsBecauseOfAFlippedBitInAnOffset) {
       }
       ASSERT_LE(next, bit / 64);
     }
+}
+
+class FlippedEpoch : public CompactedFiles {
+ protected:
+  // Offsets 0 to 2 have the epoch 2, and 3 to 7 the epoch 5. The second segment begins at 6.
+  void SetUp() override {
+    CompactedFiles::SetUp();
+    epoch = 2;
+    write("aab");
+    epoch = 5;
+    write("cde|fg");
+    stop(true);
+    harness.environment.on_suspicion = [this](const TopicPartition& partition, std::int64_t offset) {
+      checker.suspect(partition, offset);
+    };
+  }
+  void flip(std::int64_t offset, std::size_t bit) {
+    const std::int64_t base = offset < 6 ? 0 : 6;
+    Buffer bytes = *files.content(path(base));
+    bytes.at(static_cast<std::size_t>(offset - base) * keyed("a", "0").size() + 12 + bit / 8) ^=
+        static_cast<std::uint8_t>(1 << bit % 8);
+    files.put(path(base), bytes);
+  }
+  std::string served_epochs(std::int64_t most = 10'000) {
+    std::string epochs;
+    for (std::int64_t next = 0; next < log->log_end_offset();) {
+      const auto read = log->read(next, most, true, ReadBound::kLogEnd).value();
+      const Buffer served = read.records.to_buffer();
+      for (const records::BatchView& batch : split_all(served)) epochs += concat(batch.leader_epoch());
+      next = read.next_offset;
+    }
+    return epochs;
+  }
+
+  LogChecker checker{harness.clock, {.bytes_per_second = 0}};
+};
+
+TEST_F(FlippedEpoch, NoReaderGetsIt) {
+  for (std::int64_t offset = 0; offset < 8; ++offset)
+    for (std::size_t bit = 0; bit < 32; ++bit) {
+      SCOPED_TRACE(concat("offset ", offset, ", bit ", bit));
+      flip(offset, bit);
+      start();
+      for (const std::int64_t most : {1, 10'000, 10'000}) ASSERT_EQ(served_epochs(most), "22255555");
+      stop(true);
+      flip(offset, bit);
+    }
+}
+
+TEST_F(FlippedEpoch, AReadLeadsToItsRepair) {
+  flip(7, 3);
+  start();
+  EXPECT_EQ(served_epochs(), "22255555");
+  checker.step([this] { return std::vector{log}; });
+  ASSERT_TRUE(log->is_damaged());
+  EXPECT_EQ(served_epochs(), "22255555");
+  ASSERT_EQ(LogRepair(*log).give_up(), true);
+  check_all();
+  EXPECT_FALSE(log->is_damaged());
+  EXPECT_EQ(served_epochs(), "22255555");
+}
+
+TEST_F(FlippedEpoch, ACompactionDoesNotHideIt) {
+  flip(4, 3);
+  start();
+  ASSERT_TRUE(compact(*log));
+  for (int reads = 0; reads < 2; ++reads) EXPECT_EQ(served_epochs(1), "2255555");
+}
+
+TEST_F(FlippedEpoch, NoSearchByTimeGetsIt) {
+  flip(0, 3);
+  start();
+  EXPECT_EQ(offset_for_timestamp(*log, 0).value()->leader_epoch, 2);
+  const TimestampOffset latest = *offset_of_max_timestamp(*log).value();
+  EXPECT_EQ(latest.leader_epoch, latest.offset < 3 ? 2 : 5);
 }
 
 TEST_F(CompactedFiles, ABatchWhoseOffsetIsPartlyZeroedIsNotSound) {
