@@ -529,6 +529,7 @@ std::optional<std::int64_t> ActiveController::housekeep() {
     if (!quorum_.is_only_voter()) quorum_.resign();
     return std::nullopt;
   }
+  if (!quorum_.has_link() && !quorum_.commit().ok()) return QuorumDriver::kCheckSpaceMs;
   std::optional<std::int64_t> wait;
   const auto until = [&wait, now = clock_.monotonic_ms()](std::int64_t due_ms) {
     const std::int64_t left = std::max<std::int64_t>(due_ms - now, 1);
@@ -572,6 +573,7 @@ std::optional<std::int64_t> ActiveController::housekeep() {
     }
     until(due_ms());
   }
+  if (!quorum_.has_link() && quorum_.unflushed_bytes() > 0) return QuorumDriver::kCheckSpaceMs;
   return quorum_.waits_for_space() ? 1 : wait;
 }
 

@@ -176,8 +176,12 @@ ApiError QuorumDriver::finish_append(const MetadataResult<void>& written, std::s
 ApiError QuorumDriver::commit() {
   if (!needs_flush_) return {};
   if (failed()) return {ErrorCode::kKafkaStorageError, "The metadata log cannot be written."};
-  if (auto done = replica_.log().flush(); !done)
-    return fail("Flush of the metadata log failed", done.error());
+  if (auto done = replica_.log().flush(); !done) {
+    // No other controller can take over, so the records wait for the next attempt.
+    const bool waits = !has_link() && done.error().kind == ErrorKind::kNoSpace;
+    return waits ? refuse_for_space(done.error().message)
+                 : fail("Flush of the metadata log failed", done.error());
+  }
   needs_flush_ = false;
   unflushed_bytes_ = 0;
   if (auto done = perform(core_->flushed(replica_.end().offset)); !done) return fail("Commit", done.error());

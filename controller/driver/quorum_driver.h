@@ -81,7 +81,8 @@ class QuorumDriver {
   ApiError append(ByteView batch, MetadataLoader::Next next);
   ApiError append_facts(const QuorumFacts& facts);
   // Makes all appended records durable. That commits them if this node is the only voter; otherwise, a
-  // majority of the voters must fetch them first.
+  // majority of the voters must fetch them first. Without a link, a later call repeats a sync that has
+  // lacked space.
   ApiError commit();
   std::int64_t unflushed_bytes() const { return unflushed_bytes_; }
 

@@ -476,6 +476,31 @@ TEST(ActiveControllerTest, FullDiskRefusesWhatDoesNotFitAndNothingAfterIt) {
   EXPECT_EQ(*again.image().topic("lost"), *before->topic("lost"));
 }
 
+TEST(ActiveControllerTest, ASyncThatLacksSpaceIsRepeatedWithoutARestart) {
+  int refusals = 0;
+  for (std::uint64_t operation = 1; operation < 40; ++operation) {
+    SCOPED_TRACE(operation);
+    SimulatedFileSystem files;
+    Node node(files);
+    node.config.segment_ms = 1'000;
+    ASSERT_TRUE(node.format());
+    ASSERT_TRUE(node.start());
+    node.join();
+    node.clock.advance_ms(2'000);  // The sync after a roll writes indexes.
+    ASSERT_TRUE(node.active->append({protocol::NoOpRecord()}).ok());
+    const std::int64_t shown = node.image().offset();
+    files.fail_at(files.operations() + operation, EMFILE);
+    if (node.active->quorum().commit().ok()) continue;
+    ++refusals;
+    EXPECT_EQ(node.image().offset(), shown);
+    ASSERT_FALSE(node.active->quorum().failed());
+    node.active->housekeep();
+    EXPECT_EQ(node.image().offset(), shown + 1);
+    EXPECT_TRUE(node.create_topic("later").ok());
+  }
+  EXPECT_GT(refusals, 0);
+}
+
 TEST(ActiveControllerTest, UnencodableRecordRejectsItsWholeBatch) {
   SimulatedFileSystem files;
   Node node(files);
