@@ -3,3 +3,6 @@ barnabas_folder(NAME broker NEEDS coordinators dispatch client security controll
 barnabas_hot_sources(broker
   "^(fetch|produce|partition)/|/(fetch|produce|replica_fetcher|leader_session|(request|topic)_metrics)\\.cc$")
 barnabas_fuzzers(broker storage_simulation)
+if(BARNABAS_TESTS) # Its scripted server stands for a leader.
+  target_sources(broker_tests PRIVATE ${CMAKE_SOURCE_DIR}/client/tests/support.cc)
+endif()

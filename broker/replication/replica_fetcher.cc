@@ -290,18 +290,19 @@ void ReplicaFetcher::pause(Source& source, std::string_view why) {
                       source.leader_epoch, ": ", why);
 }
 
+// A session tells a high watermark only once. So a new one begins whenever a response cannot be used.
 void ReplicaFetcher::take(const ReplicaKey& key, const protocol::FetchResponse::PartitionData& data,
                           Work& work) {
   const auto found = sources_.find(key);
   const auto asked = session_.wanted().find(key);
-  if (found == sources_.end() || asked == session_.wanted().end()) return;
+  if (found == sources_.end() || asked == session_.wanted().end()) return session_.reset();
   Source& source = found->second;
   source.partition->prefetch();
   answered_.push_back(key);
   // The partition was added again meanwhile, with another leader epoch or another log.
   if (asked->second.leader_epoch != source.leader_epoch ||
       asked->second.offset != source.partition->position().offset)
-    return;
+    return session_.reset();
   const ErrorCode error = protocol::error_from_wire(data.error_code);
   if (source.epoch_check == EpochCheck::kPassed && asked->second.last_epoch != source.leader_epoch &&
       (error == ErrorCode::kOffsetOutOfRange || data.diverging_epoch.end_offset >= 0)) {
@@ -333,7 +334,6 @@ void ReplicaFetcher::copy(Source& source, std::int64_t offset,
   const std::int32_t epoch = source.leader_epoch;
   if (data.diverging_epoch.end_offset >= 0) {
     const storage::EpochEndOffset end{data.diverging_epoch.epoch, data.diverging_epoch.end_offset};
-    // The leader's session counts the high watermark of this response as told, but it cannot be used yet.
     session_.reset();
     work.emplace_back([partition, epoch, end] {
       const std::int64_t before = partition->log().log_end_offset();
@@ -382,6 +382,8 @@ void ReplicaFetcher::note_copy(Source& source, const Partition::Copied& copied,
                                const Result<void, AppendRefusal>& done) {
   const Partition& partition = *source.partition;
   if (!done) {
+    // Records are sent again, and the high watermark with them.
+    if (copied.records.empty()) session_.reset();
     // The log has refused a lower epoch. If its own last one is above the leader's, that is no surprise.
     if (done.error().error == ErrorCode::kFencedLeaderEpoch && !source.lowers_epoch_from)
       source.lowers_epoch_from = partition.log().leader_epochs().latest() > source.leader_epoch
