@@ -162,6 +162,14 @@ bool Mishaps::has_only_filled_disks() const {
   });
 }
 
+bool Mishaps::has_undone_empty_disk(int node) const {
+  const auto emptied =
+      std::ranges::find(of_episode_, &Mishaps::empty_disk, [](const Fault& one) { return one.kind.begin; });
+  return std::any_of(emptied, of_episode_.end(), [node](const Fault& one) {
+    return one.kind.begin == &Mishaps::old_copy && one.node == node;
+  });
+}
+
 Mishaps::Ending Mishaps::keep_down(Host& host) {
   ++downs_[host.id()];
   return [this, &host] { --downs_[host.id()]; };
@@ -341,6 +349,7 @@ Mishaps::Ending Mishaps::full_disk(Host& host) {
   const storage::DiskSpace space = disk.files->disk_space(disk.path).value();
   disk.files->set_capacity(space.total_bytes - space.usable_bytes + dice_.pick({0, 500, 5000}));
   host.excuse("No space left");
+  host.excuse("a copy of it cannot be examined: not possible for now");  // a damaged metadata log
   return [&disk] { disk.files->set_capacity(INT64_MAX); };
 }
 

@@ -36,6 +36,8 @@ class Mishaps {
   bool hides_controllers_from(int node) const;
   // Whether this episode has only filled disks, so that all records must stay readable.
   bool has_only_filled_disks() const;
+  // Whether this episode has replaced an empty disk of `node` by a copy of the old one.
+  bool has_undone_empty_disk(int node) const;
 
  private:
   using Ending = std::function<void()>;

@@ -72,6 +72,7 @@ class Round {
   // means nothing after that, so the round ends.
   void read_log(int node, std::string_view line) {
     hosts_.at(node).read_log(line);
+    if (line.contains("is no voter any more") && mishaps_.has_undone_empty_disk(node)) lost_vote_ = node;
     if (!plan_.has_changing_voters || !line.contains("assumes that the cluster is new")) return;
     if (!mishaps_.hides_controllers_from(node))
       violate("nothing_goes_back",
@@ -170,7 +171,12 @@ class Round {
   // The operator soon rests, since a cluster is not whole while replicas move.
   void await_whole() {
     runners_.front().rests_from = scheduler().now() + dice_.pick({0s, 2s});
-    await("the cluster is whole", [this] { inspector_.require_whole(); });
+    await("the cluster is whole", [this] {
+      // The node cannot tell that its empty disk has removed the vote, and asks the operator.
+      if (lost_vote_) add_voter(client_, describe_quorum(client_), *lost_vote_);
+      inspector_.require_whole();
+    });
+    lost_vote_.reset();
     runners_.front().rests_from = kNever;
   }
 
@@ -302,6 +308,7 @@ class Round {
   Client client_{plan_};
   Mishaps mishaps_{plan_, hosts_, store_, history_};
   Inspector inspector_{scene_, hosts_, client_};
+  std::optional<int> lost_vote_;
   std::list<Runner> runners_;  // The operator is the first, and the writer of kPlain the second.
 };
 

@@ -4,8 +4,6 @@
 #include "controller/balance/changes.h"
 #include "node/simulation/clients/requests.h"
 #include "node/simulation/clients/workload.h"
-#include "protocol/messages/add_raft_voter_request.h"
-#include "protocol/messages/add_raft_voter_response.h"
 #include "protocol/messages/alter_partition_reassignments_request.h"
 #include "protocol/messages/alter_partition_reassignments_response.h"
 #include "protocol/messages/alter_replica_log_dirs_request.h"
@@ -263,26 +261,7 @@ class Operator final : public Workload {
       client_.ask<protocol::RemoveRaftVoterResponse>(client_.any_broker(), request, 0);
       return reach("removed_voters");
     }
-    // The list also has the directories of replaced disks, which are behind.
-    for (const auto& observer : quorum.observers)
-      if (observer.replica_id == node && observer.log_end_offset >= quorum.high_watermark &&
-          !observer.replica_directory_id.is_zero())
-        add_voter(node, observer.replica_directory_id);
-  }
-
-  void add_voter(int node, const Uuid& directory) {
-    protocol::AddRaftVoterRequest request;
-    request.cluster_id = kClusterId;
-    request.timeout_ms = kWaitMs;
-    request.voter_id = node;
-    request.voter_directory_id = directory;
-    auto& listener = request.listeners.emplace_back();
-    listener.name = "CONTROLLER";
-    listener.host = address_of(node);
-    listener.port = kControllerPort;
-    note_detail(concat("The operator adds voter ", node));
-    client_.ask<protocol::AddRaftVoterResponse>(client_.any_broker(), request, 0);
-    reach("added_voters");
+    add_voter(client_, quorum, node);
   }
 
   std::vector<Operation> operations_;

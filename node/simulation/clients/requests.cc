@@ -1,6 +1,8 @@
 #include "node/simulation/clients/requests.h"
 
 #include "common/topic_partition.h"
+#include "protocol/messages/add_raft_voter_request.h"
+#include "protocol/messages/add_raft_voter_response.h"
 #include "protocol/messages/create_topics_request.h"
 #include "protocol/messages/create_topics_response.h"
 #include "protocol/messages/describe_quorum_request.h"
@@ -53,6 +55,27 @@ protocol::DescribeQuorumResponse::PartitionData describe_quorum(Client& client) 
   return client.ask<protocol::DescribeQuorumResponse>(client.any_broker(), request, 2)
       .topics.at(0)
       .partitions.at(0);
+}
+
+void add_voter(Client& client, const protocol::DescribeQuorumResponse::PartitionData& quorum, int node) {
+  for (const auto& observer : quorum.observers) {
+    // The list also has the directories of replaced disks, which are behind.
+    if (observer.replica_id != node || observer.log_end_offset < quorum.high_watermark ||
+        observer.replica_directory_id.is_zero())
+      continue;
+    protocol::AddRaftVoterRequest request;
+    request.cluster_id = kClusterId;
+    request.timeout_ms = kWaitMs;
+    request.voter_id = node;
+    request.voter_directory_id = observer.replica_directory_id;
+    auto& listener = request.listeners.emplace_back();
+    listener.name = "CONTROLLER";
+    listener.host = address_of(node);
+    listener.port = kControllerPort;
+    note_detail(concat("The operator adds voter ", node));
+    client.ask<protocol::AddRaftVoterResponse>(client.any_broker(), request, 0);
+    reach("added_voters");
+  }
 }
 
 void elect_preferred_leaders(Client& client) {

@@ -16,6 +16,8 @@ Uuid create_topic(Client& client, const std::string& name, const std::vector<Ids
 void configure(Client& client, Resource kind, const std::string& name, const std::string& key,
                const std::string& value);
 protocol::DescribeQuorumResponse::PartitionData describe_quorum(Client& client);
+// Does nothing unless `node` is an observer that has caught up.
+void add_voter(Client& client, const protocol::DescribeQuorumResponse::PartitionData& quorum, int node);
 void elect_preferred_leaders(Client& client);
 
 std::int64_t list_offset(Client& client, const Partition& partition, std::int64_t timestamp);
