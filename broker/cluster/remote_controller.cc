@@ -165,7 +165,39 @@ void forward_alteration(ControllerClient& client, const dispatch::ClientConnecti
   client.ask<Response>(std::move(request), kChangeTimeout, std::move(answered));
 }
 
+void send_directories(ControllerClient* client, std::int32_t broker, std::int64_t broker_epoch,
+                      const DirectoryReports::Replicas& replicas, DirectoryReports::Done done) {
+  std::map<Uuid, std::map<Uuid, std::vector<std::int32_t>>> by_directory;
+  for (const controller::ReplicaDirectory& replica : replicas)
+    by_directory[replica.directory][replica.topic_id].push_back(replica.partition);
+  protocol::AssignReplicasToDirsRequest request;
+  request.broker_id = broker;
+  request.broker_epoch = broker_epoch;
+  for (const auto& [id, topics] : by_directory) {
+    auto& directory = request.directories.emplace_back();
+    directory.id = id;
+    for (const auto& [topic_id, partitions] : topics) {
+      auto& topic = directory.topics.emplace_back();
+      topic.topic_id = topic_id;
+      for (const std::int32_t partition : partitions)
+        topic.partitions.emplace_back().partition_index = partition;
+    }
+  }
+  client->ask<protocol::AssignReplicasToDirsResponse>(
+      std::move(request), kNodeTimeout,
+      [done = std::move(done)](const Outcome<protocol::AssignReplicasToDirsResponse>& response) mutable {
+        done(response ? first_error(*response) : error_of(response.error()));
+      });
+}
+
 }  // namespace
+
+RemoteController::RemoteController(ControllerClient& client, Scheduler& scheduler,
+                                   const MetadataCache& metadata)
+    : client_(client),
+      scheduler_(scheduler),
+      metadata_(metadata),
+      directory_reports_(std::make_shared<DirectoryReports>(std::bind_front(send_directories, &client))) {}
 
 // The controller does not know this broker's wish to lower the factor to the number of brokers.
 std::int16_t RemoteController::factor_of(const controller::CreateTopic& topic) const {
@@ -274,27 +306,7 @@ void RemoteController::allocate_producer_ids(std::int32_t broker, std::int64_t b
 void RemoteController::assign_directories(std::int32_t broker, std::int64_t broker_epoch,
                                           std::vector<controller::ReplicaDirectory> replicas,
                                           Done<ApiError> done) {
-  std::map<Uuid, std::map<Uuid, std::vector<std::int32_t>>> by_directory;
-  for (const controller::ReplicaDirectory& replica : replicas)
-    by_directory[replica.directory][replica.topic_id].push_back(replica.partition);
-  protocol::AssignReplicasToDirsRequest request;
-  request.broker_id = broker;
-  request.broker_epoch = broker_epoch;
-  for (const auto& [id, topics] : by_directory) {
-    auto& directory = request.directories.emplace_back();
-    directory.id = id;
-    for (const auto& [topic_id, partitions] : topics) {
-      auto& topic = directory.topics.emplace_back();
-      topic.topic_id = topic_id;
-      for (const std::int32_t partition : partitions)
-        topic.partitions.emplace_back().partition_index = partition;
-    }
-  }
-  client_.ask<protocol::AssignReplicasToDirsResponse>(
-      std::move(request), kNodeTimeout,
-      [done = std::move(done)](const Outcome<protocol::AssignReplicasToDirsResponse>& response) mutable {
-        done(response ? first_error(*response) : error_of(response.error()));
-      });
+  directory_reports_->report(broker, broker_epoch, replicas, std::move(done));
 }
 
 void RemoteController::alter_partitions(std::int32_t broker, std::int64_t broker_epoch,

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <utility>
 #include <vector>
 
 #include "broker/cluster/controller_client.h"
+#include "broker/cluster/directory_reports.h"
 #include "broker/metadata_cache.h"
 #include "common/scheduler.h"
 #include "controller/metadata_writer.h"
@@ -18,8 +20,7 @@ namespace barnabas::broker {
 class RemoteController final : public controller::MetadataWriter {
  public:
   // All references must outlive the last callback.
-  RemoteController(ControllerClient& client, Scheduler& scheduler, const MetadataCache& metadata)
-      : client_(client), scheduler_(scheduler), metadata_(metadata) {}
+  RemoteController(ControllerClient& client, Scheduler& scheduler, const MetadataCache& metadata);
 
   // Calls back when this broker knows the topics, too, because clients use them at once.
   void create_topics(controller::CreateTopicsCommand command,
@@ -47,6 +48,7 @@ class RemoteController final : public controller::MetadataWriter {
   ControllerClient& client_;
   Scheduler& scheduler_;
   const MetadataCache& metadata_;
+  const std::shared_ptr<DirectoryReports> directory_reports_;
 };
 
 }  // namespace barnabas::broker
