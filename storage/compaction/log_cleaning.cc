@@ -221,7 +221,7 @@ StorageResult<void> LogCleaning::exchange() {
   if (!modified) return read_failure(*group.back(), modified.error());
   if (auto done = output.finish(*modified); !done) return done;
   if (auto done = settle(); !done) return done;
-  // The leader epochs were copied unchecked.
+  // The leader epochs were copied unchecked, so the first reads must check them.
   const auto is_unchecked = [](const SegmentPtr& one) { return !one->order().is_checked(0, one->size()); };
   if (std::ranges::any_of(group, is_unchecked))
     for (const SegmentPtr& segment : output.segments()) segment->order().distrust_first(segment->size());

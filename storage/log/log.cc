@@ -570,12 +570,21 @@ struct Log::ReadPlan {
   }
 
   IoResult<OrderFindings> check_neighbors(const Log& log, OffsetOrder& order, std::int64_t stop) const {
-    const auto position = segment->position_before(std::max(offset - 1, log.local_start_offset()));
-    if (!position) return std::unexpected(position.error());
     const auto file = segment->file();
     if (!file) return std::unexpected(file.error());
-    const FileRange range{*position, segment_end, segment->base_offset(), next_base};
-    return order.check(**file, range, offset, stop, log.leader_epochs().copy());
+    const LeaderEpochCache epochs = log.leader_epochs().copy();
+    FileRange range{segment_end, segment_end, segment->base_offset(), next_base};
+    for (std::int64_t from = std::max(offset - 1, log.local_start_offset());;) {
+      const auto position = segment->position_before(from);
+      if (!position) return std::unexpected(position.error());
+      const bool is_earlier = *position < std::exchange(range.position, *position);
+      auto found = order.check(**file, range, offset, stop, epochs);
+      if (!found || found->wrong_epochs.empty() || *position == 0 || !is_earlier ||
+          found->wrong_epochs.front().position != *position)
+        return found;
+      // Only the batch before the first one shows whether that has a wrong epoch.
+      from = found->wrong_epochs.front().offset - 1;
+    }
   }
 };
 

@@ -374,6 +374,21 @@ TEST_F(FlippedEpoch, NoSearchByTimeGetsIt) {
   EXPECT_EQ(latest.leader_epoch, latest.offset < 3 ? 2 : 5);
 }
 
+TEST_F(CompactedFiles, EpochsThatGoBackRaiseNoSuspicion) {
+  harness.config->index_interval_bytes = 1;
+  for (const std::int32_t next : {0, 0, 5, 5, 5, 0, 0, 0}) {
+    ASSERT_TRUE(log->assign_epoch(epoch = next));
+    write("a");
+  }
+  stop(true);
+  harness.environment.on_suspicion = [](const TopicPartition&, std::int64_t offset) {
+    ADD_FAILURE() << offset;
+  };
+  start();
+  for (std::int64_t offset = 7; offset >= 0; --offset)
+    EXPECT_TRUE(log->read(offset, 1, true, ReadBound::kLogEnd));
+}
+
 TEST_F(CompactedFiles, ABatchWhoseOffsetIsPartlyZeroedIsNotSound) {
   write(std::string(300, 'a'));
   Buffer bytes = *files.content(path(0));
