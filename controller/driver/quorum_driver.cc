@@ -12,6 +12,7 @@ namespace {
 
 const Logger driver_logger("controller.Controller");
 const Logger driver_voters_logger("controller.Voters");
+constexpr std::string_view kDiskIsFull = "The disk that holds the metadata log is full.";
 constexpr std::string_view kOtherAddresses =
     "The metadata log has another address for this controller, and none that its settings name. The node has "
     "moved or is a copy, so it connects only to the controllers in its settings. If it finds no leader, list "
@@ -144,6 +145,7 @@ MetadataResult<void> QuorumDriver::append_leader_change(const AppendLeaderChange
 ApiError QuorumDriver::unwritable() const {
   if (failed()) return {ErrorCode::kKafkaStorageError, "The metadata log cannot be written."};
   if (!leads()) return ApiError(ErrorCode::kNotController);
+  if (has_failed_flush_) return {ErrorCode::kKafkaStorageError, std::string(kDiskIsFull)};
   return {};
 }
 
@@ -165,8 +167,7 @@ ApiError QuorumDriver::finish_append(const MetadataResult<void>& written, std::s
     return is_only_voter() && why.kind == ErrorKind::kNoSpace ? refuse_for_space(why.message)
                                                               : fail("Append", why);
   }
-  if (std::exchange(is_full_, false))
-    driver_logger.info("Metadata log disk has free space again; accepting changes");
+  note_space();
   core_->appended(replica_.end().offset);
   needs_flush_ = true;
   unflushed_bytes_ += static_cast<std::int64_t>(bytes);
@@ -178,10 +179,11 @@ ApiError QuorumDriver::commit() {
   if (failed()) return {ErrorCode::kKafkaStorageError, "The metadata log cannot be written."};
   if (auto done = replica_.log().flush(); !done) {
     // No other controller can take over, so the records wait for the next attempt.
-    const bool waits = !has_link() && done.error().kind == ErrorKind::kNoSpace;
-    return waits ? refuse_for_space(done.error().message)
-                 : fail("Flush of the metadata log failed", done.error());
+    has_failed_flush_ = !has_link() && done.error().kind == ErrorKind::kNoSpace;
+    return has_failed_flush_ ? refuse_for_space(done.error().message)
+                             : fail("Flush of the metadata log failed", done.error());
   }
+  if (std::exchange(has_failed_flush_, false)) note_space();
   needs_flush_ = false;
   unflushed_bytes_ = 0;
   if (auto done = perform(core_->flushed(replica_.end().offset)); !done) return fail("Commit", done.error());
@@ -299,7 +301,12 @@ ApiError QuorumDriver::refuse_for_space(const std::string& why) {
   if (!std::exchange(is_full_, true)) {
     driver_logger.error("Metadata log disk is full; rejecting changes until space is freed: ", why);
   }
-  return {ErrorCode::kKafkaStorageError, "The disk that holds the metadata log is full."};
+  return {ErrorCode::kKafkaStorageError, std::string(kDiskIsFull)};
+}
+
+void QuorumDriver::note_space() {
+  if (std::exchange(is_full_, false))
+    driver_logger.info("Metadata log disk has free space again; accepting changes");
 }
 
 ApiError QuorumDriver::fail(std::string_view what, const MetadataError& why) {

@@ -122,6 +122,7 @@ class QuorumDriver {
   MetadataResult<void> append_leader_change(const AppendLeaderChange& change);
   ApiError finish_append(const MetadataResult<void>& written, std::size_t bytes);
   ApiError refuse_for_space(const std::string& why);
+  void note_space();
   void remember_voters(const VoterSet& voters);
   void measure_election(bool has_leader);
   void send(const AskForVotes& ask);
@@ -144,7 +145,8 @@ class QuorumDriver {
   bool has_caught_up_ = false;
   bool has_taken_over_ = false;    // after its election
   bool must_name_voters_ = false;  // in the first batch of the next epoch that this node leads
-  bool is_full_ = false;           // the last append found no space
+  bool is_full_ = false;           // the last append or flush found no space
+  bool has_failed_flush_ = false;  // for lack of space; nothing is appended until it succeeds
   bool needs_flush_ = false;
   std::int64_t unflushed_bytes_ = 0;
 };

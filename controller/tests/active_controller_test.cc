@@ -494,6 +494,7 @@ TEST(ActiveControllerTest, ASyncThatLacksSpaceIsRepeatedWithoutARestart) {
     ++refusals;
     EXPECT_EQ(node.image().offset(), shown);
     ASSERT_FALSE(node.active->quorum().failed());
+    EXPECT_FALSE(node.active->append({protocol::NoOpRecord()}).ok()) << "refused changes must not pile up";
     node.active->housekeep();
     EXPECT_EQ(node.image().offset(), shown + 1);
     EXPECT_TRUE(node.create_topic("later").ok());
