@@ -13,7 +13,9 @@ bool DirectoryReports::Request::can_take(std::int64_t epoch, const Replicas& rep
     return known != directories.end() && known->second == controller::kDirectoryLost &&
            replica.directory != controller::kDirectoryLost;
   };
-  return epoch == broker_epoch && std::ranges::none_of(replicas, is_lost);
+  constexpr std::size_t kMaxJoined = 2'000;  // A controller limits the records of one request.
+  return epoch == broker_epoch && directories.size() + replicas.size() <= kMaxJoined &&
+         std::ranges::none_of(replicas, is_lost);
 }
 
 void DirectoryReports::report(std::int32_t broker, std::int64_t broker_epoch, const Replicas& replicas,

@@ -290,7 +290,7 @@ void ReplicaFetcher::pause(Source& source, std::string_view why) {
                       source.leader_epoch, ": ", why);
 }
 
-// A session tells a high watermark only once. So a new one begins whenever a response cannot be used.
+// A session sends a high watermark only once. So a new one begins whenever a response cannot be used.
 void ReplicaFetcher::take(const ReplicaKey& key, const protocol::FetchResponse::PartitionData& data,
                           Work& work) {
   const auto found = sources_.find(key);
@@ -373,6 +373,8 @@ void ReplicaFetcher::copy(Source& source, std::int64_t offset,
       const auto found = self->sources_.find(key);
       if (found != self->sources_.end() && found->second.leader_epoch == epoch)
         self->note_copy(found->second, copied, late);
+      else if (!late)
+        self->session_.reset();
     });
   });
 }

@@ -59,5 +59,12 @@ TEST_F(JoinedReports, KeepALossAndTheirBrokerEpochs) {
   EXPECT_EQ(sent, (std::vector<std::string>{"5 0=7", "5 1=2", "5 1=7", "6 2=7"}));
 }
 
+TEST_F(JoinedReports, HaveALimit) {
+  for (std::int32_t partition = 0; partition < 5'000; ++partition) report(partition, 7);
+  while (pending) answer();
+  EXPECT_EQ(sent.size(), 4u);
+  EXPECT_EQ(results, std::string(5'000, '+'));
+}
+
 }  // namespace
 }  // namespace barnabas::broker

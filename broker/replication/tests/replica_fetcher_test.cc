@@ -30,6 +30,8 @@ class FollowerSession : public ::testing::Test {
       const std::lock_guard lock(mutex);
       held.emplace_back(std::move(request), std::move(slot));
     });
+    world.syncing.pool = &world.scheduler;
+    world.restart();
     world.create_topic("t", 1);
     partition = *world.partitions->find("t", 0);
     set_epoch(1);
@@ -63,8 +65,8 @@ class FollowerSession : public ::testing::Test {
     });
   }
   // Answers the next fetch with a high watermark, and returns its session epoch. Epoch 0 opens a session, in
-  // which the leader tells the high watermarks again.
-  std::int32_t answer() {
+  // which the leader sends the high watermarks again.
+  std::int32_t answer(std::int64_t log_start_offset = 0) {
     if (!await_fetch()) return -1;
     const std::lock_guard lock(mutex);
     auto [request, slot] = std::move(held.front());
@@ -73,7 +75,7 @@ class FollowerSession : public ::testing::Test {
     response.session_id = 7;
     auto& topic = response.responses.emplace_back();
     topic.topic_id = partition->topic_id();
-    topic.partitions.emplace_back().log_start_offset = 0;
+    topic.partitions.emplace_back().log_start_offset = log_start_offset;
     slot.send(request.encode(response));
     return request.decode<protocol::FetchRequest>().session_epoch;
   }
@@ -110,6 +112,16 @@ TEST_F(FollowerSession, BeginsAgainAfterAResponseForAnEarlierLeaderEpoch) {
 TEST_F(FollowerSession, BeginsAgainAfterAResponseThatThePartitionRefuses) {
   set_epoch(2);
   EXPECT_EQ(answer(), 2);
+  EXPECT_EQ(answer(), 0);
+}
+
+TEST_F(FollowerSession, BeginsAgainAfterAResponseThatWaitedForThePool) {
+  EXPECT_EQ(answer(/*log_start_offset=*/1), 2);
+  ASSERT_TRUE(client::wait_until([this] { return fetcher->responses() == 3; }));
+  thread.run([] {});
+  set_epoch(2);
+  add_again(2);
+  world.scheduler.run_pending();
   EXPECT_EQ(answer(), 0);
 }
 

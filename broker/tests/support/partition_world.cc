@@ -33,7 +33,7 @@ void PartitionWorld::open() {
         const auto found = rules_.find(topic);
         return found == rules_.end() ? std::make_shared<const TopicRules>() : found->second;
       },
-      Syncing(), &replica_rules_);
+      syncing, &replica_rules_);
 }
 
 void PartitionWorld::restart(bool clean) {

@@ -34,6 +34,7 @@ class PartitionWorld {
   std::atomic<int> checks_asked = 0;
   Uuid topic_id(const std::string& name) const { return image_->topic(name)->id; }
 
+  Syncing syncing;  // takes effect with restart()
   ManualClock clock;
   VirtualScheduler scheduler{clock};
   std::unique_ptr<Random> random = seeded_random(11);
