@@ -163,11 +163,13 @@ bool Mishaps::has_only_filled_disks() const {
 }
 
 bool Mishaps::has_undone_empty_disk(int node) const {
-  const auto emptied =
-      std::ranges::find(of_episode_, &Mishaps::empty_disk, [](const Fault& one) { return one.kind.begin; });
-  return std::any_of(emptied, of_episode_.end(), [node](const Fault& one) {
-    return one.kind.begin == &Mishaps::old_copy && one.node == node;
-  });
+  bool is_emptied = false;
+  for (const Fault& fault : of_episode_) {
+    if (fault.node != node) continue;
+    if (is_emptied && fault.kind.begin == &Mishaps::old_copy) return true;
+    is_emptied |= fault.kind.begin == &Mishaps::empty_disk;
+  }
+  return false;
 }
 
 Mishaps::Ending Mishaps::keep_down(Host& host) {
@@ -349,7 +351,7 @@ Mishaps::Ending Mishaps::full_disk(Host& host) {
   const storage::DiskSpace space = disk.files->disk_space(disk.path).value();
   disk.files->set_capacity(space.total_bytes - space.usable_bytes + dice_.pick({0, 500, 5000}));
   host.excuse("No space left");
-  host.excuse("a copy of it cannot be examined: not possible for now");  // a damaged metadata log
+  host.excuse("__cluster_metadata-0/trial needs");  // free space for the copy of a damaged metadata log
   return [&disk] { disk.files->set_capacity(INT64_MAX); };
 }
 

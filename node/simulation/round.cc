@@ -72,7 +72,8 @@ class Round {
   // means nothing after that, so the round ends.
   void read_log(int node, std::string_view line) {
     hosts_.at(node).read_log(line);
-    if (line.contains("is no voter any more") && mishaps_.has_undone_empty_disk(node)) lost_vote_ = node;
+    if (line.contains("This controller is no voter") && mishaps_.has_undone_empty_disk(node))
+      lost_vote_ = node;
     if (!plan_.has_changing_voters || !line.contains("assumes that the cluster is new")) return;
     if (!mishaps_.hides_controllers_from(node))
       violate("nothing_goes_back",
