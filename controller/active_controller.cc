@@ -436,7 +436,7 @@ ActiveController::Decided<HeartbeatReply> ActiveController::heartbeat(const Brok
       nodes_logger.info("Broker ", beat.broker, reply.may_shut_down ? " stops" : " asks to be fenced");
       error = change(&BrokerManager::fence);
     }
-    if (reply.may_shut_down) sessions_.forget(beat.broker);
+    if (reply.may_shut_down && error.ok()) sessions_.forget(beat.broker);
   } else if (known.fenced && reply.is_caught_up) {
     nodes_logger.info("Broker ", beat.broker, " has caught up and serves from now on");
     error = change(&BrokerManager::unfence);
@@ -500,7 +500,7 @@ void ActiveController::resign_if_sick() {
 
 std::pair<ApiError, ApiError> ActiveController::fence_broker(std::int32_t broker, std::int64_t epoch) {
   auto decided = decide([&](const MetadataImage& image) { return brokers_.fence(image, broker, epoch); });
-  if (decided.first.ok()) sessions_.forget(broker);
+  if (decided.first.ok() && decided.second.ok()) sessions_.forget(broker);
   return decided;
 }
 
@@ -554,12 +554,15 @@ std::optional<std::int64_t> ActiveController::housekeep() {
   if (voters_.needs_named_voters()) name_voters();
   voters_.keep_own_vote();
   arbitration_.inform_arbiter();
+  // A session that has expired by now stays only if its fencing is refused.
+  const std::int64_t fenced_until_ms = clock_.monotonic_ms();
   fence_silent_brokers();
   balance_leaders();
   elect_unclean_leaders();
   if (const auto due_ms = quorum_.leads() ? balancer().tick() : std::nullopt) until(*due_ms);
   if (const auto expiry = sessions_.next_expiry_ms()) {
-    until(std::min(*expiry, clock_.monotonic_ms() + BrokerSessions::kWatchMs));
+    const std::int64_t next_watch_ms = clock_.monotonic_ms() + BrokerSessions::kWatchMs;
+    until(*expiry > fenced_until_ms ? std::min(*expiry, next_watch_ms) : next_watch_ms);
     if (config_.settings.balance_after_ms > 0) until(last_balance_ms_ + config_.settings.balance_after_ms);
   }
   if (const auto left = remove_expired_tokens()) until(clock_.monotonic_ms() + *left);
@@ -582,14 +585,13 @@ void ActiveController::fence_silent_brokers() {
   sessions_.watch(now_ms);
   const std::vector<std::int32_t> silent = sessions_.expired(now_ms);
   for (const std::int32_t id : silent) {
+    if (const BrokerRegistration* broker = replica_.latest()->broker(id); broker && !broker->fenced) {
+      // After a refusal, as on a full disk, the session stays for the next attempt.
+      if (!fence_broker(id, broker->epoch).second.ok()) continue;
+      nodes_logger.warn("Fencing broker ", id, ": no heartbeat for ", config_.settings.session_timeout_ms,
+                        " ms");
+    }
     sessions_.forget(id);
-    const BrokerRegistration* broker = replica_.latest()->broker(id);
-    if (broker == nullptr || broker->fenced) continue;
-    nodes_logger.warn("Fencing broker ", id, ": no heartbeat for ", config_.settings.session_timeout_ms,
-                      " ms");
-    decide([this, id, epoch = broker->epoch](const MetadataImage& image) {
-      return brokers_.fence(image, id, epoch);
-    });
   }
   if (!silent.empty()) quorum_.commit();
 }

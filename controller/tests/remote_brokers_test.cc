@@ -163,6 +163,23 @@ TEST_F(RemoteBrokersTest, SilentOnesLoseTheirLeaderships) {
   EXPECT_FALSE(send(beat(leader)).is_fenced);  // it was only slow
 }
 
+TEST_F(RemoteBrokersTest, ThoseThatEndWhileTheDiskIsFullAreFencedLater) {
+  for (const std::int32_t id : {1, 2, 3}) join(id);
+  files.set_capacity(0);
+  EXPECT_FALSE(node.active->fence_broker(2, beat(2).epoch).second.ok());
+  BrokerHeartbeat last = beat(3);
+  last.wants_shutdown = last.wants_fence = true;
+  EXPECT_FALSE(node.active->heartbeat(last).second.ok());
+  int wakes = 0;
+  for (const std::int64_t end = node.clock.monotonic_ms() + 15'000; node.clock.monotonic_ms() < end; ++wakes)
+    node.clock.advance_ms(node.active->housekeep().value_or(1'000));
+  EXPECT_LT(wakes, 200);
+  EXPECT_FALSE(node.image().broker(1)->fenced);
+  files.set_capacity(INT64_MAX);
+  node.active->housekeep();
+  for (const std::int32_t id : {1, 2, 3}) EXPECT_TRUE(node.image().broker(id)->fenced) << id;
+}
+
 TEST_F(RemoteBrokersTest, ASecondProcessMustWaitForTheEndOfTheFirst) {
   join(1);
   EXPECT_EQ(enrol(description(1, 1)).error().code, ErrorCode::kDuplicateBrokerRegistration);
