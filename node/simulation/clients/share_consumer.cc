@@ -94,8 +94,12 @@ class ShareConsumer final : public Workload {
     request.member_id = kMember;
     request.member_epoch = std::exchange(epoch_, 0);
     request.subscribed_topic_names.emplace(1, kQueue);
-    epoch_ = client_.ask<protocol::ShareGroupHeartbeatResponse>(client_.coordinator(kShareGroup), request, 1)
-                 .member_epoch;
+    const auto response =
+        client_.ask<protocol::ShareGroupHeartbeatResponse>(client_.coordinator(kShareGroup), request, 1);
+    epoch_ = response.member_epoch;
+    was_assigned_ |= response.assignment && !response.assignment->topic_partitions.empty();
+    // Until then, the group may initialize the partition's state again.
+    if (!was_assigned_) throw Setback{"the share group has assigned no partition yet"};
   }
 
   void note_delivery(std::int64_t first, std::int64_t last, int node) {
@@ -130,6 +134,7 @@ class ShareConsumer final : public Workload {
   }
 
   std::int32_t epoch_ = 0;
+  bool was_assigned_ = false;
   bool has_received_ = false;
   std::set<std::int64_t> delivered_;
   std::map<std::int64_t, std::int8_t> settled_;
