@@ -390,9 +390,14 @@ void remove_states(Persister* persister, const std::string& group_id, const Plac
   });
 }
 
+struct Initialized {
+  Results results;
+  ErrorCode error;  // The group has not noted the results, so it may initialize the states again.
+};
+
 // Requests the initialization of states and passes the results to the group. Answers after that.
 void initialize(Persister* persister, Hosts host, const std::string& group_id,
-                const share::Initialization& wanted, Answerer<Results> answerer) {
+                const share::Initialization& wanted, Answerer<Initialized> answerer) {
   auto told_group = [host = std::move(host), group_id, states = wanted.states,
                      answerer = std::move(answerer)](Results&& results) mutable {
     TopicPartitions made, not_made;
@@ -408,8 +413,8 @@ void initialize(Persister* persister, Hosts host, const std::string& group_id,
       for (auto& [topic, partitions] : *topics) std::sort(partitions.begin(), partitions.end());
     }
     const auto all =
-        std::make_shared<std::pair<Answerer<Results>, Results>>(std::move(answerer), std::move(results));
-    const auto answer = [all](ErrorCode&&) { all->first(std::move(all->second)); };
+        std::make_shared<std::pair<Answerer<Initialized>, Results>>(std::move(answerer), std::move(results));
+    const auto answer = [all](ErrorCode&& error) { all->first({std::move(all->second), error}); };
     const auto alive = host.lock();
     if (alive == nullptr) return answer(ErrorCode::kNotCoordinator);
     alive->run_anyway(
@@ -477,7 +482,7 @@ void GroupCoordinator::share_heartbeat(share::HeartbeatCommand&& command,
             [one, persister, weak, group_id = command.group_id](share::HeartbeatOutcome&& outcome) {
               (*one)(std::move(outcome.reply));
               if (outcome.initialization.states.empty()) return;
-              initialize(persister, weak, group_id, outcome.initialization, [](Results&&) {});
+              initialize(persister, weak, group_id, outcome.initialization, [](Initialized&&) {});
             },
             now, effects);
       },
@@ -512,8 +517,9 @@ void GroupCoordinator::alter_share_offsets(share::AlterOffsetsCommand&& command,
             [one, persister, weak, group_id = command.group_id](share::AlterOffsetsOutcome&& outcome) {
               if (outcome.initialization.states.empty()) return (*one)(std::move(outcome.reply));
               initialize(persister, weak, group_id, outcome.initialization,
-                         [one, reply = std::move(outcome.reply)](Results&& results) mutable {
-                           put_errors(results, reply);
+                         [one, reply = std::move(outcome.reply)](Initialized&& done) mutable {
+                           if (done.error != ErrorCode::kNone) return (*one)({.error = done.error});
+                           put_errors(done.results, reply);
                            (*one)(std::move(reply));
                          });
             },

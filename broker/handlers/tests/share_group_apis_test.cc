@@ -54,6 +54,7 @@ class MemoryPersister final : public share::Persister {
     if (error == ErrorCode::kNone) {
       states[place(key)] = {.state_epoch = state_epoch, .start_offset = start_offset};
     }
+    if (meanwhile) meanwhile();
     answerer({.error = error});
   }
   void read(SharePartitionKey, std::int32_t, Answerer<share::PartitionState> answerer) override {
@@ -75,6 +76,7 @@ class MemoryPersister final : public share::Persister {
 
   std::map<Place, share::StateSummary> states;
   ErrorCode error = ErrorCode::kNone;
+  std::function<void()> meanwhile;  // before an initialization is answered
 };
 
 class ShareGroupApis : public ::testing::Test {
@@ -279,6 +281,12 @@ TEST_F(ShareGroupApis, OtherApisRejectShareGroups) {
   OffsetDeleteRequest forget;
   forget.group_id = "g";
   EXPECT_EQ(call<OffsetDeleteResponse>(forget, 0).error_code, code(ErrorCode::kGroupIdNotFound));
+}
+
+// The next coordinator would initialize the state again, without the offset.
+TEST_F(ShareGroupApis, AnOffsetIsNotAlteredIfTheGroupCannotNoteIt) {
+  persister_.meanwhile = [this] { groups_.on_resign(groups_.partition_for("g")); };
+  EXPECT_EQ(alter(1).error_code, code(ErrorCode::kNotCoordinator));
 }
 
 TEST_F(ShareGroupApis, AltersOffsetsAndReturnsTheLag) {
