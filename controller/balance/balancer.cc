@@ -239,7 +239,9 @@ ApiResult<ChangeReply> Balancer::set_throttle(const ChangeCommand& command) {
 
 void Balancer::broker_added() {
   MetadataRecords records = grow_internal_topics(situation());
-  if (records.empty() || !environment_.append(std::move(records)).ok()) return;
+  const bool grows = !records.empty();
+  is_growth_due_ = grows && !environment_.append(std::move(records)).ok();
+  if (!grows || is_growth_due_) return;
   mover_.discard();
   next_tick_ms_ = 0;
 }
@@ -281,7 +283,8 @@ void Balancer::begin_automatic(Situation now) {
 
 std::optional<std::int64_t> Balancer::tick() {
   if (now_ms() >= next_tick_ms_) {
-    is_busy_ = work();
+    if (is_growth_due_) broker_added();
+    is_busy_ = work() || is_growth_due_;
     is_busy_ |= awaits_sizes();
     is_busy_ |= plans_.poll(now_ms());
     environment_.quorum.commit();

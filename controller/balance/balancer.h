@@ -75,6 +75,7 @@ class Balancer {
   std::string tried_;                          // the situation of the last automatic plan
   bool has_full_disk_ = false;                 // on this node
   bool is_busy_ = false;
+  bool is_growth_due_ = false;  // The records of broker_added() were refused.
   // These times are monotonic.
   std::map<std::int32_t, std::int64_t> down_since_ms_;
   std::int64_t next_tick_ms_ = 0;

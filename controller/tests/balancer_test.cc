@@ -380,6 +380,18 @@ TEST_F(BalancerTest, InternalTopicsGrowWithTheThirdBrokerUnlessAUserChoseFewer) 
   for (const char* name : {"single", "t", "later"}) EXPECT_EQ(partition(name).replicas.size(), 1u) << name;
 }
 
+TEST_F(BalancerTest, InternalTopicsAlsoGrowIfTheDiskWasFullAtFirst) {
+  start(1, 1);
+  create("offsets", {1});
+  ASSERT_TRUE(join(2));
+  finish();
+  files.fail_at(files.operations() + 2, ENOSPC);  // the write after that of the registration
+  ASSERT_TRUE(join(3));
+  pass(10);
+  finish();
+  EXPECT_EQ(partition("offsets").replicas.size(), 3u);
+}
+
 TEST_F(BalancerTest, AStopIsARiskOnlyIfWaitingHelps) {
   start(3);
   create("t", {1, 2, 3});
