@@ -402,7 +402,8 @@ void Protocol::states_made(const std::string& group_id, const TopicPartitions& m
     share_logger.warn("[GroupId ", group_id, "] States of ", not_made.size(),
                       " topics could not be initialized; retrying at a later heartbeat.");
   }
-  if (next != *group->states()) records.push_back(state_record(group_id, next));
+  // Also without a change: an equal record may not be committed yet, and the answer must wait for one.
+  records.push_back(state_record(group_id, next));
 }
 
 void Protocol::topics_deleted(const std::vector<Uuid>& topics, Records& records) const {

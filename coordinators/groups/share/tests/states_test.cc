@@ -86,6 +86,17 @@ TEST(ShareStates, AnswersForADeletedGroupAreIgnored) {
   EXPECT_TRUE(harness.protocol->initialized("g").empty());
 }
 
+TEST(ShareStates, EachAnswerOfThePersisterHasARecordToWaitFor) {
+  Harness harness;
+  for (int request = 0; request < 2; ++request) alter(harness, {{"t", {{0, 10}}}});
+  for (int answer = 0; answer < 2; ++answer) {
+    Records records;
+    harness.protocol->states_made("g", {{kT, {0}}}, {}, records);
+    EXPECT_EQ(records.size(), 1u);
+    harness.append(std::move(records));
+  }
+}
+
 TEST(ShareStates, OffsetsAreSetInANewGroup) {
   Harness harness;
   const AlterOffsetsOutcome out = alter(harness, {{"t", {{0, 10}, {6, 10}, {-1, 1}}}, {"missing", {{0, 1}}}});
