@@ -43,6 +43,7 @@ const std::map<std::string, std::vector<const char*>> kSettingValues = {
     {"controller.listener.names", {"CONTROLLER"}},
     {"controller.quorum.fetch.snapshot.max.bytes", {"200", "200", "1048576"}},
     {"group.share.delivery.count.limit", {"10"}},
+    {"group.share.initialize.retry.interval.ms", {"5000"}},  // Each move of the group restarts it.
     {"group.share.min.record.lock.duration.ms", {"3000"}},
     {"group.share.record.lock.duration.ms", {"3000"}},
     {"group.consumer.heartbeat.interval.ms", {"500"}},
