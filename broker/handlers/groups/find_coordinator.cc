@@ -16,30 +16,31 @@ using protocol::FindCoordinatorRequest;
 using protocol::FindCoordinatorResponse;
 using Coordinator = FindCoordinatorResponse::Coordinator;
 
-constexpr std::int8_t kGroup = 0;
-constexpr std::int8_t kTransaction = 1;
-constexpr std::int8_t kShare = 2;
+constexpr std::int8_t kGroupKeyType = 0;
+constexpr std::int8_t kTransactionKeyType = 1;
+constexpr std::int8_t kShareKeyType = 2;
 constexpr std::int16_t kFirstVersionWithManyKeys = 4;
 constexpr std::int16_t kFirstVersionWithShares = 6;
 
 // The type of coordinator that a request looks up.
 struct Kind {
-  std::int8_t key_type = kGroup;
+  std::int8_t key_type = kGroupKeyType;
   std::string_view topic;
 
   // Returns the normalized key, which determines the coordinator's partition. Nullopt if the key is invalid
   // for this type.
   std::optional<std::string> normal(const std::string& key) const {
-    if (key_type != kShare) return key;
+    if (key_type != kShareKeyType) return key;
     const auto parsed = share::parse_key(key);
     return parsed ? std::optional(share::key_text(*parsed)) : std::nullopt;
   }
 };
 
 std::optional<Kind> kind_of(std::int8_t key_type, std::int16_t version) {
-  if (key_type == kGroup) return Kind{key_type, kGroupMetadataTopic};
-  if (key_type == kTransaction) return Kind{key_type, kTransactionStateTopic};
-  if (key_type == kShare && version >= kFirstVersionWithShares) return Kind{key_type, kShareGroupStateTopic};
+  if (key_type == kGroupKeyType) return Kind{key_type, kGroupMetadataTopic};
+  if (key_type == kTransactionKeyType) return Kind{key_type, kTransactionStateTopic};
+  if (key_type == kShareKeyType && version >= kFirstVersionWithShares)
+    return Kind{key_type, kShareGroupStateTopic};
   return std::nullopt;
 }
 
@@ -66,10 +67,10 @@ struct Key {
 
 ErrorCode rights_refusal(const Access& access, std::int8_t key_type, const std::string& key) {
   switch (key_type) {
-    case kGroup:
+    case kGroupKeyType:
       return access.allows_group(Operation::kDescribe, key) ? ErrorCode::kNone
                                                             : ErrorCode::kGroupAuthorizationFailed;
-    case kTransaction:
+    case kTransactionKeyType:
       return access.allows_transaction(Operation::kDescribe, key)
                  ? ErrorCode::kNone
                  : ErrorCode::kTransactionalIdAuthorizationFailed;
