@@ -1,5 +1,6 @@
 #include "broker/cluster/local_membership.h"
 
+#include <algorithm>
 #include <chrono>
 #include <future>
 #include <thread>
@@ -12,6 +13,8 @@ namespace {
 
 const Logger local_membership_logger("kafka.server.BrokerServer");
 constexpr std::chrono::milliseconds kLocalRegistrationPause(50);
+constexpr std::chrono::seconds kLongestFarewell(1);
+constexpr std::chrono::milliseconds kFarewellPause(5);
 
 // Blocks until the controller calls back.
 template <class Reply, class Ask>
@@ -20,6 +23,18 @@ Reply wait_for(Ask&& ask) {
   auto future = promise.get_future();
   ask([&promise](Reply reply) { promise.set_value(std::move(reply)); });
   return future.get();
+}
+
+bool have_active_brokers_caught_up(controller::Controller& controller) {
+  const auto quorum = wait_for<controller::QuorumDescription>(
+      [&](auto done) { controller.describe_quorum(std::move(done)); });
+  const auto image = controller.image();
+  return std::ranges::all_of(image->brokers(), [&quorum](const auto& broker) {
+    const auto has_all = [&](const controller::ReplicaProgress& observer) {
+      return observer.key.id == broker.first && observer.log_end_offset >= quorum.high_watermark;
+    };
+    return !broker.second->active() || std::ranges::any_of(quorum.observers, has_all);
+  });
 }
 
 }  // namespace
@@ -49,10 +64,15 @@ void LocalMembership::leave() {
   if (epoch_ < 0) return;
   wait_for<controller::ApiError>(
       [&](auto done) { controller_.begin_controlled_shutdown(broker_id_, epoch_, std::move(done)); });
+  if (controller_.image()->brokers().size() <= 1) return;
   // Otherwise the other brokers would describe this one as unfenced for as long as the controller is down.
-  if (controller_.image()->brokers().size() > 1)
-    wait_for<controller::ApiError>(
-        [&](auto done) { controller_.fence_broker(broker_id_, epoch_, std::move(done)); });
+  const auto fenced = wait_for<controller::ApiError>(
+      [&](auto done) { controller_.fence_broker(broker_id_, epoch_, std::move(done)); });
+  // They learn of that, and of their new partitions, only while this node's listener is open.
+  const auto deadline = std::chrono::steady_clock::now() + kLongestFarewell;
+  while (fenced.ok() && !have_active_brokers_caught_up(controller_) &&
+         std::chrono::steady_clock::now() < deadline)
+    std::this_thread::sleep_for(kFarewellPause);
 }
 
 controller::HealthVerdict LocalMembership::exchange_vitals(controller::Vitals vitals) {

@@ -1,5 +1,6 @@
 """Dynamic settings in a cluster whose nodes have different files."""
 import contextlib
+import threading
 
 import pytest
 
@@ -171,5 +172,8 @@ def test_the_broker_of_the_only_controller_is_fenced_after_its_stop(kind, tmp_pa
     join(other, 2, f"1@127.0.0.1:{combined.controller_port}")
     with combined, other:
         eventually("both serve", lambda: fenced() == {1: False, 2: False}, 90)
+        if kind is Broker:  # The stop waits for a broker that is slow to fetch the metadata.
+            other.pause()
+            threading.Timer(0.2, other.resume).start()
         combined.stop()
         wait("the other broker knows it", lambda: fenced() == {1: True, 2: False})
