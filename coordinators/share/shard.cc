@@ -69,6 +69,10 @@ Decision<StateResult> ShareStateShard::initialize(const SharePartitionKey& key, 
     return {refused(ErrorCode::kFencedStateEpoch)};
   }
   if (!topic_partition_exists(key)) return {refused(ErrorCode::kUnknownTopicOrPartition)};
+  // A late copy of the first initialization must not reset a partition that is in use.
+  if (before != nullptr && before->is_in_use && state_epoch == before->state.state_epoch &&
+      start_offset == kNoStartOffset)
+    return {};
   ShareState state;
   state.snapshot_epoch = before != nullptr ? next_epoch(before->state.snapshot_epoch) : 0;
   state.state_epoch = state_epoch;
@@ -216,7 +220,9 @@ void ShareStateShard::replay_snapshot(const SharePartitionKey& key, const ShareS
   known.highest_leader_epoch = std::max(known.highest_leader_epoch, state.leader_epoch);
   known.highest_state_epoch = std::max(known.highest_state_epoch, state.state_epoch);
   // Snapshots for other reasons do not reset the count.
-  if (known.updates >= settings_.updates_per_snapshot) known.updates = 0;
+  const bool is_for_updates = known.updates >= settings_.updates_per_snapshot;
+  if (is_for_updates) known.updates = 0;
+  known.is_in_use &= is_for_updates;
   known.snapshot_offset = offset;
 }
 
@@ -238,6 +244,7 @@ void ShareStateShard::replay_update(const SharePartitionKey& key, const ShareUpd
   state.delivery_complete_count = update.delivery_complete_count;
   known.highest_leader_epoch = std::max(known.highest_leader_epoch, update.leader_epoch);
   ++known.updates;
+  known.is_in_use = true;
 }
 
 void ShareStateShard::loaded(Instant now, Effects&) {

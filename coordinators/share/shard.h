@@ -97,6 +97,7 @@ class ShareStateShard {
     std::int32_t highest_state_epoch = -1;
     std::int32_t updates = 0;           // since the last snapshot that updates_per_snapshot caused
     std::int64_t snapshot_offset = -1;  // log offset of the last snapshot
+    bool is_in_use = false;             // It has updates since its initialization or its last cold snapshot.
   };
 
   bool topic_partition_exists(const SharePartitionKey& key) const;

@@ -62,6 +62,19 @@ TEST(ShareState, RejectsInitializationWithOlderEpoch) {
   EXPECT_EQ(harness.initialize(kKeyA, 5, 1).error, ErrorCode::kNone) << "same epoch";
 }
 
+TEST(ShareState, LateCopyOfTheFirstInitializationResetsNothing) {
+  ShardHarness harness;
+  harness.initialize(kKeyA, 5, -1);
+  harness.write(kKeyA, written({}, 30, 0, 5));
+  EXPECT_EQ(harness.initialize(kKeyA, 5, -1).error, ErrorCode::kNone);
+  EXPECT_EQ(harness.summary(kKeyA).start_offset, 30);
+  // Resets by an operator can have the same epoch.
+  for (const std::int64_t offset : {10, -1}) {
+    harness.initialize(kKeyA, 5, offset);
+    EXPECT_EQ(harness.summary(kKeyA).start_offset, offset);
+  }
+}
+
 TEST(ShareState, RefusesNegativeEpochs) {
   ShardHarness harness;
   const std::string leader = "The leader epoch is negative.";
