@@ -12,6 +12,13 @@ namespace {
 
 constexpr std::int64_t kSearchBytes = 64 << 10;
 
+// Two damaged epochs are rarely equal or in such a close order.
+bool continues_epochs(const BatchScanner::Header& earlier, const BatchScanner::Header& later) {
+  constexpr std::int32_t kMaxStep = 7;
+  return earlier.leader_epoch >= 0 && later.leader_epoch >= earlier.leader_epoch &&
+         later.leader_epoch - earlier.leader_epoch <= kMaxStep;
+}
+
 }  // namespace
 
 IoResult<bool> is_message_set(File& file, std::int64_t position, std::int64_t end) {
@@ -36,7 +43,9 @@ std::optional<std::int32_t> corrected_epoch(const LeaderEpochCache& epochs, cons
            epochs.epoch_of(batch->base_offset).value_or(batch->leader_epoch) != batch->leader_epoch;
   };
   const BatchScanner::Header current{scanner.batch().base_offset(), scanner.batch().leader_epoch()};
-  if (!differs(current) || differs(previous) || differs(scanner.peek_next().value_or(std::nullopt)))
+  if (!differs(current) || (differs(previous) && continues_epochs(*previous, current))) return std::nullopt;
+  if (const auto next = scanner.peek_next().value_or(std::nullopt);
+      differs(next) && continues_epochs(current, *next))
     return std::nullopt;
   return epochs.epoch_of(current.base_offset);
 }

@@ -22,7 +22,8 @@ struct FileRange {
 IoResult<bool> is_message_set(File& file, std::int64_t position, std::int64_t end);
 
 // The CRC does not cover the leader epoch. Returns the right one if the scanner's batch differs from
-// `epochs`. If a neighbor differs, too, then it is `epochs` that is wrong.
+// `epochs`. If a neighbor differs, too, and the epochs of the two fit together, then it is `epochs` that is
+// wrong.
 std::optional<std::int32_t> corrected_epoch(const LeaderEpochCache& epochs, const BatchScanner& scanner,
                                             const std::optional<BatchScanner::Header>& previous);
 

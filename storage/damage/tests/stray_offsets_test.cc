@@ -346,6 +346,18 @@ TEST_F(FlippedEpoch, NoReaderGetsIt) {
     }
 }
 
+TEST_F(FlippedEpoch, ADamagedNeighborDoesNotHideIt) {
+  for (const auto& [first, second] : {std::pair(3u, 4u), {4u, 3u}, {28u, 3u}, {0u, 27u}}) {
+    flip(3, first);
+    flip(4, second);
+    start();
+    EXPECT_EQ(served_epochs(), "22255555") << first << " and " << second;
+    stop(true);
+    flip(3, first);
+    flip(4, second);
+  }
+}
+
 TEST_F(FlippedEpoch, AReadLeadsToItsRepair) {
   flip(7, 3);
   start();
@@ -376,7 +388,7 @@ TEST_F(FlippedEpoch, NoSearchByTimeGetsIt) {
 
 TEST_F(CompactedFiles, EpochsThatGoBackRaiseNoSuspicion) {
   harness.config->index_interval_bytes = 1;
-  for (const std::int32_t next : {0, 0, 5, 5, 5, 0, 0, 0}) {
+  for (const std::int32_t next : {0, 0, 5, 5, 7, 0, 0, 0}) {
     ASSERT_TRUE(log->assign_epoch(epoch = next));
     write("a");
   }
