@@ -144,6 +144,10 @@ StorageResult<bool> LogRepair::end_patch(const Damage& patched, const std::optio
       log_.update_stable_offset();
     }
   }
+  {
+    const MutexLock state(log_.locks().state());
+    log_.producers().state().reopen_windows();
+  }
   log_.note_truncation(patched.from);  // compaction looks at these segments again
   if (patched.removed_bytes > 0 && view.log_start_offset <= patched.from)
     (void)files().remove_file(join_path(directory, kRemovedName));  // a leftover only keeps deleted segments

@@ -10,6 +10,8 @@
 #include "storage/log/cut_point.h"
 #include "storage/log/partition_folder.h"
 #include "storage/log/producer_loader.h"
+#include "storage/log/producer_retries.h"
+#include "storage/log/read_checks.h"
 #include "storage/log/remote_tier.h"
 #include "storage/log/removed_segments.h"
 #include "storage/log/segment.h"
@@ -177,17 +179,13 @@ StorageResult<AppendInfo> Log::write(std::span<const BatchView> batches,
     writer_config_ = this->config();
   const LogConfig& config = *writer_config_;
   std::optional<AppendInfo> duplicate;
-  if (auto done = check_producers(batches, leader_epoch.has_value(), options, duplicate); !done) {
-    if (options.origin != AppendOrigin::kClient || done.error().code != StorageErrorCode::kOutOfOrderSequence)
-      return std::unexpected(done.error());
-    // After a restart, an out-of-order batch may be a duplicate that the producer snapshot does not contain.
-    const auto recalled = producers_.recall(segment_list_.for_writer());
-    if (!recalled) return folder_.io_failure(recalled.error());
-    // The cleaner may just have recalled the batches, too.
-    const MutexLock state(locks_.state());
-    duplicate = find_duplicate(batches);
-    if (!duplicate) return std::unexpected(done.error());
+  auto checked = check_producers(batches, leader_epoch.has_value(), options, duplicate);
+  const bool is_out_of_order = !checked && checked.error().code == StorageErrorCode::kOutOfOrderSequence;
+  if (options.origin == AppendOrigin::kClient && (is_out_of_order || duplicate || is_damaged())) {
+    checked = prepare_for_retries(*this, batches, is_out_of_order);
+    if (checked) checked = check_producers(batches, leader_epoch.has_value(), options, duplicate);
   }
+  if (!checked) return std::unexpected(checked.error());
   if (duplicate) return *duplicate;
   const std::int64_t bytes = bytes_of(batches);
   // A follower takes what its leader has, also after segment.bytes was lowered.
@@ -534,57 +532,8 @@ struct Log::ReadPlan {
     const auto is_deleted = [](const SegmentPtr& one) { return one->files().are_deleted(); };
     return segment->files().are_deleted() || std::any_of(from_here.begin(), from_here.end(), is_deleted);
   }
-
-  IoResult<void> check_sum(const Log& log) const {
-    const auto file = segment->file();
-    if (!file) return std::unexpected(file.error());
-    const auto has_moved = segment->order().has_moved(
-        **file, {0, segment_end, segment->base_offset(), next_base}, segment->offsets_sum());
-    if (!has_moved) return std::unexpected(has_moved.error());
-    if (!*has_moved) return {};
-    log.suspect(next_base - 1);
-    return std::unexpected(
-        IoError{EILSEQ, concat("a batch before offset ", next_base, " has another offset than it had")});
-  }
-
-  // Returns the batches near this range whose leader epoch the reader must correct.
-  IoResult<std::vector<WrongEpoch>> check_order(const Log& log, std::int64_t start, std::int64_t stop) const {
-    OrderFindings findings;
-    if (!segment->order().is_checked(start, stop) && segment_end > 0) {
-      if (log.config()->cleanup_compact) segment->order().note_gap();
-      // Known damage would look like a gap, and need not be found again.
-      OffsetOrder unnoted;
-      auto found = check_neighbors(log, is_damaged ? unnoted : segment->order(), stop);
-      if (!found && (!is_damaged || found.error().code == EAGAIN)) return std::unexpected(found.error());
-      if (found) findings = std::move(*found);
-    }
-    if (findings.disorder && !is_damaged) {
-      log.suspect(std::max(*findings.disorder, offset - 1));
-      return std::unexpected(
-          IoError{EILSEQ, concat("the offsets after ", *findings.disorder, " are out of order")});
-    }
-    if (!last && segment->order().may_have_moved(segment_end))
-      if (auto done = check_sum(log); !done) return std::unexpected(done.error());
-    if (!findings.wrong_epochs.empty() && !is_damaged) log.suspect(findings.wrong_epochs.front().offset);
-    return std::move(findings.wrong_epochs);
-  }
-
-  IoResult<OrderFindings> check_neighbors(const Log& log, OffsetOrder& order, std::int64_t stop) const {
-    const auto file = segment->file();
-    if (!file) return std::unexpected(file.error());
-    const LeaderEpochCache epochs = log.leader_epochs().copy();
-    FileRange range{segment_end, segment_end, segment->base_offset(), next_base};
-    for (std::int64_t from = std::max(offset - 1, log.local_start_offset());;) {
-      const auto position = segment->position_before(from);
-      if (!position) return std::unexpected(position.error());
-      const bool is_earlier = *position < std::exchange(range.position, *position);
-      auto found = order.check(**file, range, offset, stop, epochs);
-      if (!found || found->wrong_epochs.empty() || *position == 0 || !is_earlier ||
-          found->wrong_epochs.front().position != *position)
-        return found;
-      // Only the batch before the first one shows whether that has a wrong epoch.
-      from = found->wrong_epochs.front().offset - 1;
-    }
+  SegmentRead for_checks(const Log& log) const {
+    return {log, *segment, offset, segment_end, next_base, last, is_damaged};
   }
 };
 
@@ -721,7 +670,7 @@ IoResult<void> Log::read_segment(ReadPlan& plan, std::int64_t max_bytes, bool mi
   }
   if (start >= end) {
     result.next_offset = std::max(result.next_offset, next_at_end);
-    if (auto done = plan.check_order(*this, end, end); !done) return std::unexpected(done.error());
+    if (auto done = check_read(plan.for_checks(*this), end, end); !done) return std::unexpected(done.error());
     return {};
   }
   std::int64_t stop = end, next = next_at_end;
@@ -736,7 +685,7 @@ IoResult<void> Log::read_segment(ReadPlan& plan, std::int64_t max_bytes, bool mi
       next = nothing_fits ? (*beyond)->next_offset : (*beyond)->base_offset;
     }
   }
-  const auto wrong_epochs = plan.check_order(*this, start, stop);
+  const auto wrong_epochs = check_read(plan.for_checks(*this), start, stop);
   if (!wrong_epochs) return std::unexpected(wrong_epochs.error());
   auto file = segment.file();
   if (!file) return std::unexpected(file.error());

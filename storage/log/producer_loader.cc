@@ -80,6 +80,7 @@ StorageResult<bool> ProducerLoader::load_snapshot(std::int64_t end) {
 }
 
 StorageResult<void> ProducerLoader::replay(std::int64_t from, std::int64_t to) {
+  replayed_from_ = std::min(replayed_from_, from);
   const auto& segments = log_.segment_list().for_writer();
   for (auto at = segments.begin(); at != segments.end() && (*at)->base_offset() < to && from < to; ++at) {
     const Segment& segment = **at;

@@ -26,6 +26,8 @@ class ProducerLoader {
   StorageResult<void> replay(std::int64_t from, std::int64_t to) REQUIRES(log_writer);
   // Adds an aborted transaction to the segment `index`, unless that is null.
   IoResult<void> replay_batch(const records::BatchView& batch, Segment* index);
+  // The batches from this offset on were read, because no snapshot had them.
+  std::int64_t replayed_from() const { return replayed_from_; }
 
  private:
   Log& log_;
@@ -33,6 +35,7 @@ class ProducerLoader {
   const LogOpenOptions& options_;
   const std::optional<Inventory>& inventory_;
   ProducerChanges changes_;
+  std::int64_t replayed_from_ = INT64_MAX;
 };
 
 // ProducerLoader::rebuild for an open log that was truncated to `end`.

@@ -156,6 +156,20 @@ void ProducerEntry::set_epoch(std::int16_t new_epoch) {
   epoch = new_epoch;
 }
 
+void ProducerEntry::forget(const ProducerBatch& batch) {
+  const auto removed = std::ranges::remove(std::span(batches_.data(), count_), batch);
+  count_ = static_cast<std::uint8_t>(count_ - removed.size());
+  has_short_window &= has_batches();
+}
+
+void ProducerEntry::reopen_window() {
+  std::size_t first = has_batches() ? count_ - 1u : 0;
+  while (first > 0 && follows(batches_[first - 1].last_sequence, batches_[first].first_sequence())) --first;
+  std::shift_left(batches_.begin(), batches_.begin() + count_, static_cast<std::ptrdiff_t>(first));
+  count_ = static_cast<std::uint8_t>(count_ - first);
+  has_short_window = has_batches() && count_ < kWindow;
+}
+
 void ProducerEntry::complete_window(std::span<const ProducerBatch> earlier) {
   const std::size_t room = std::min(kWindow - count_, earlier.size());
   std::copy_backward(batches_.begin(), batches_.begin() + count_, batches_.begin() + count_ + room);
@@ -321,6 +335,14 @@ std::size_t ProducerState::expire(std::int64_t now_ms, std::int64_t age_ms) {
     highest_expired_ = std::max(highest_expired_, entry.producer_id);
     return true;
   });
+}
+
+void ProducerState::forget(std::int64_t producer_id, const ProducerBatch& batch) {
+  if (const auto found = producers_.find(producer_id); found != producers_.end()) found->second.forget(batch);
+}
+
+void ProducerState::reopen_windows() {
+  for (auto& [id, entry] : producers_) entry.reopen_window();
 }
 
 std::vector<ProducerEntry> ProducerState::short_windows() const {

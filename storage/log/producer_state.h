@@ -59,6 +59,9 @@ class ProducerEntry {
   // A different epoch drops the batches of the old one.
   void set_epoch(std::int16_t new_epoch);
   void forget_batches() { count_ = 0; }
+  void forget(const ProducerBatch& batch);
+  // Drops the batches before a gap in the sequences, and marks a window that has room as short.
+  void reopen_window();
   // Inserts earlier batches of this epoch, oldest first, before the known ones.
   void complete_window(std::span<const ProducerBatch> earlier);
 
@@ -171,6 +174,10 @@ class ProducerState {
   // For a transaction whose batches are elsewhere. The producer is otherwise unknown.
   void add_open_transaction(std::int64_t producer_id, std::int64_t first_offset);
 
+  // For a batch that the log has lost.
+  void forget(std::int64_t producer_id, const ProducerBatch& batch);
+  // Call this when the log has got back batches that were missing.
+  void reopen_windows();
   // Returns the producers that still have only the last batch of their snapshot and what came after it.
   std::vector<ProducerEntry> short_windows() const;
   // Inserts the batches of `earlier` (by producer id) before the known ones. Afterwards all windows count as

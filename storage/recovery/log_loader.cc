@@ -65,7 +65,12 @@ StorageResult<void> LogLoader::load() {
     if (auto done = settle_offsets(); !done) return done;
   }
   if (auto done = check_rebuilt_aborts(); !done) return done;
-  return settle_inventory();
+  if (auto done = settle_inventory(); !done) return done;
+  if (const auto damage = log_.damage(); damage && damage->to > producers_.replayed_from()) {
+    const MutexLock writer(log_.locks().writer());
+    log_.producers().note_missed_batches();
+  }
+  return {};
 }
 
 // A power loss must not undo a step and keep a later one.

@@ -1,0 +1,84 @@
+#include "storage/log/producer_retries.h"
+
+#include <algorithm>
+
+#include "common/strings/text.h"
+#include "storage/log/batch_scanner.h"
+#include "storage/log/removed_segments.h"
+#include "storage/log/segment.h"
+
+namespace barnabas::storage {
+namespace {
+
+std::optional<ProducerBatch> repeated_by(const Log& log, const records::BatchView& batch) {
+  const MutexLock state(log.locks().state());
+  const ProducerBatch* known = log.producers().state().find_duplicate(batch);
+  return known == nullptr ? std::nullopt : std::optional(*known);
+}
+
+// Whether a salvage has put a filler or a marker at the offset of this producer's batch. Inside the known
+// damage, a repair may still bring the batch back.
+bool was_given_up(Log& log, std::int64_t producer_id, std::int64_t offset) REQUIRES(log_writer) {
+  if (const auto damage = log.damage(); damage && damage->from <= offset && offset < damage->to) return false;
+  const auto& segments = log.segment_list().for_writer();
+  const auto above = std::ranges::upper_bound(segments, offset, {}, &Segment::base_offset);
+  if (above == segments.begin()) return false;
+  const Segment& segment = **std::prev(above);
+  const auto found = segment.find(offset, segment.size()).value_or(std::nullopt);
+  const auto file = segment.file();
+  if (!found || found->base_offset > offset || !file) return false;
+  BatchScanner scanner(**file, found->position, segment.size(), BatchScanner::Depth::kHeaders,
+                       records::kBatchHeaderBytes);
+  return scanner.next() == ScanOutcome::kBatch &&
+         (scanner.batch().producer_id() != producer_id || scanner.batch().is_control());
+}
+
+// Reads the batches that a snapshot lacks, and forgets what was given up from the sequence of `retry` on. The
+// retry is then stored again, or is out of order if a later batch of its producer has stayed.
+StorageResult<void> revise_window(Log& log, const records::BatchView& retry) REQUIRES(log_writer) {
+  if (auto done = log.producers().recall(log.segment_list().for_writer()); !done)
+    return log.folder().io_failure(done.error());
+  const ProducerEntry entry = log.producers().find(retry.producer_id()).value_or(ProducerEntry());
+  if (entry.epoch != retry.producer_epoch()) return {};
+  for (const ProducerBatch& known : entry.batches()) {
+    // Sequences have 31 bits, and wrap around.
+    const bool is_earlier = ((std::int64_t{known.last_sequence} - retry.base_sequence()) & (1 << 30)) != 0;
+    if (is_earlier || !was_given_up(log, entry.producer_id, known.first_offset())) continue;
+    const MutexLock state(log.locks().state());
+    log.producers().state().forget(entry.producer_id, known);
+  }
+  return {};
+}
+
+}  // namespace
+
+StorageResult<void> prepare_for_retries(Log& log, std::span<const records::BatchView> batches,
+                                        bool are_out_of_order) {
+  if (std::ranges::none_of(batches, &records::BatchView::has_producer_id)) return {};
+  // The damage is read before the batches, because a salvage ends it only after it has replaced them.
+  const Damage damage = lacks_only_oldest(log) ? Damage() : log.damage().value_or(Damage());
+  const bool lacks_records = damage.from < damage.to;
+  const auto awaits_repair = [&log] {
+    return fail(StorageErrorCode::kDamaged,
+                concat(log.partition(), " cannot recognize a producer's retry until it is repaired"));
+  };
+  bool has_duplicate = false;
+  for (const records::BatchView& batch : batches) {
+    auto known = repeated_by(log, batch);
+    if (known ? was_given_up(log, batch.producer_id(), known->first_offset()) : are_out_of_order) {
+      if (auto done = revise_window(log, batch); !done) return done;
+      known = repeated_by(log, batch);
+    }
+    if (!known) continue;
+    has_duplicate = true;
+    // It would be acknowledged even if the followers got a filler in its place.
+    if (lacks_records && known->last_offset >= std::max(damage.from, log.high_watermark()) &&
+        known->first_offset() < damage.to)
+      return awaits_repair();
+  }
+  if (lacks_records && !has_duplicate && (are_out_of_order || log.producers().may_miss_retries()))
+    return awaits_repair();
+  return {};
+}
+
+}  // namespace barnabas::storage
