@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "common/uuid.h"
 #include "node/simulation/ledger.h"
@@ -41,6 +42,13 @@ struct Register {
   std::multiset<std::string> doubtful;
 };
 
+// A producer's oldest batch was refused as out of order, in a partition whose files were damaged.
+struct Refusal {
+  std::string partition;
+  const Sent* record = nullptr;  // the first of the batch
+  std::string text;
+};
+
 struct History {
   Ledger& ledger(const Partition& partition);
   // Checks what `node` shows for a register after the last write.
@@ -48,6 +56,7 @@ struct History {
 
   std::map<Partition, Ledger> ledgers;
   std::map<std::string, std::set<int>> damaged;  // the nodes for each partition's name
+  std::vector<Refusal> refusals;
   std::deque<Transaction> transactions;
   std::map<std::string, Register> registers;
   std::set<std::int64_t> producer_ids;

@@ -104,6 +104,8 @@ void Host::read_log(std::string_view line) {
     if (!is_excused(line)) violate("nodes_keep_running", concat("node ", id_, " logs ", line));
     has_offline_directory_ = true;
   }
+  for (const std::string& partition : damaged_)
+    if (line.contains(concat(partition, " has lost records"))) lost_.insert(partition);
   const auto is_named = [line](const std::string& text) { return line.contains(text); };
   if (line.contains("is damaged at offset") && std::ranges::none_of(damaged_, is_named))
     violate("no_false_damage", concat("node ", id_, " logs ", line));

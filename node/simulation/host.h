@@ -36,6 +36,8 @@ class Host {
   void expect_damage(std::string text) { damaged_.insert(std::move(text)); }
   const std::string& last_words() const { return last_words_; }
   bool has_offline_directory() const { return has_offline_directory_; }
+  // Whether the node has reported that no replica could supply some records of this partition.
+  bool has_lost(const std::string& partition) const { return lost_.contains(partition); }
   // Judges a line that the node has logged.
   void read_log(std::string_view line);
 
@@ -52,7 +54,7 @@ class Host {
   enum class Phase : std::uint8_t { kStarting, kServing, kStopping } phase_ = Phase::kStarting;
   std::string trouble_, last_words_;
   bool has_offline_directory_ = false;
-  std::set<std::string> excuses_, damaged_;
+  std::set<std::string> excuses_, damaged_, lost_;
 };
 
 using Hosts = std::map<int, Host>;

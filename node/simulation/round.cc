@@ -284,6 +284,13 @@ class Round {
     note_step("the workloads have finished");
   }
 
+  // The error tells a producer that its batch is lost. That is true only if damage has hit the only copy.
+  void judge(const Refusal& refusal) const {
+    const auto has_reported = [&](const auto& entry) { return entry.second.has_lost(refusal.partition); };
+    if (refusal.record->offset >= 0 || std::ranges::none_of(hosts_, has_reported))
+      violate("producers_are_served", refusal.text);
+  }
+
   void inspect() {
     PartitionStates states;
     client_.forget();
@@ -297,6 +304,7 @@ class Round {
     if (plan_.has_backup)
       await("the backup is complete", [this] { check_backup(store_, history_, client_); });
     for (const auto& [partition, ledger] : history_.ledgers) ledger.check_skipped(true);
+    for (const Refusal& refusal : history_.refusals) judge(refusal);
     await("the disks are right", [this] { inspector_.read_disks(); });
   }
 

@@ -61,8 +61,11 @@ void Stream::settle(const Batch& batch, const protocol::ProduceResponse& respons
   const std::string text =
       concat(first.name, " of producer ", first.stream, " with sequence ",
              records::BatchView(batch.bytes).base_sequence(), " to ", partition_, " on node ", node);
-  if (is_oldest && is_about_sequence(code) && ledger_.deletable() == 0)
-    violate("producers_are_served", concat(text, " gets ", protocol::error_name(code)));
+  if (is_oldest && is_about_sequence(code) && ledger_.deletable() == 0) {
+    const Refusal refusal{partition_.to_string(), &first, concat(text, " gets ", protocol::error_name(code))};
+    if (history_.damaged[refusal.partition].empty()) violate("producers_are_served", refusal.text);
+    history_.refusals.push_back(refusal);
+  }
   if (code == ErrorCode::kRequestTimedOut && history_.calm_since < batch.sent_at &&
       !history_.troubled.contains(node) && first.placed_by == node &&
       first.placed_at < batch.sent_at + kWaitMs * 1ms - 300ms && first.placed_at > batch.sent_at)
