@@ -151,6 +151,7 @@ const ProducerBatch* ProducerEntry::find_duplicate(const records::BatchView& bat
 void ProducerEntry::set_epoch(std::int16_t new_epoch) {
   if (epoch != new_epoch) {
     count_ = 0;
+    sequence_before_ = -1;
     has_short_window = false;
   }
   epoch = new_epoch;
@@ -159,6 +160,7 @@ void ProducerEntry::set_epoch(std::int16_t new_epoch) {
 void ProducerEntry::forget(const ProducerBatch& batch) {
   const auto removed = std::ranges::remove(std::span(batches_.data(), count_), batch);
   count_ = static_cast<std::uint8_t>(count_ - removed.size());
+  sequence_before_ = batch.first_sequence() - 1;
   has_short_window &= has_batches();
 }
 

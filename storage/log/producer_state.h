@@ -53,12 +53,13 @@ class ProducerEntry {
   std::span<const ProducerBatch> batches() const { return {batches_.data(), count_}; }
   bool has_batches() const { return count_ > 0; }
   const ProducerBatch& last_batch() const { return batches_[count_ - 1]; }
-  std::int32_t last_sequence() const { return count_ > 0 ? last_batch().last_sequence : -1; }
+  std::int32_t last_sequence() const { return count_ > 0 ? last_batch().last_sequence : sequence_before_; }
   const ProducerBatch* find_duplicate(const records::BatchView& batch) const;
   void add_batch(std::int16_t batch_epoch, const ProducerBatch& batch);
   // A different epoch drops the batches of the old one.
   void set_epoch(std::int16_t new_epoch);
   void forget_batches() { count_ = 0; }
+  // If no batch remains, the producer must go on with this one.
   void forget(const ProducerBatch& batch);
   // Drops the batches before a gap in the sequences, and marks a window that has room as short.
   void reopen_window();
@@ -68,6 +69,7 @@ class ProducerEntry {
  private:
   std::array<ProducerBatch, kWindow> batches_{};
   std::uint8_t count_ = 0;
+  std::int32_t sequence_before_ = -1;  // of the batch that was forgotten last
 };
 
 // A transaction that an end-of-transaction marker closed in this partition.

@@ -6,6 +6,7 @@
 #include "storage/damage/intact_batches.h"
 #include "storage/damage/log_patch.h"
 #include "storage/damage/log_repair.h"
+#include "storage/log/log_retention.h"
 #include "storage/log/segment.h"
 #include "storage/tests/support.h"
 
@@ -140,6 +141,37 @@ TEST_F(LostRetries, AFillerThatTheRepairMayReplaceIsNoLoss) {
   EXPECT_EQ(stopped.send(3), "later");
   stopped.patch_from(*source.log);
   EXPECT_EQ(stopped.send(3), "known at 3");
+}
+
+TEST_F(LostRetries, AFlippedBitIsNoLoss) {
+  std::vector<std::int64_t> suspected;
+  stopped.harness.environment.on_suspicion = [&](const TopicPartition&, std::int64_t offset) {
+    suspected.push_back(offset);
+  };
+  stopped.start_without({});
+  const auto file = stopped.log->segment_list().copy()[3]->file().value();
+  const Buffer intact =
+      *stopped.files.content(concat(stopped.harness.directory, '/', offset_name(3), ".log"));
+  // These bytes have the control flag, the producer id and the format.
+  for (const std::size_t position : {22u, 49u, 16u}) {
+    Buffer bytes = intact;
+    bytes[position] ^= 0x20;
+    ASSERT_TRUE(file->write_at(0, ByteView(bytes)));
+    EXPECT_EQ(stopped.send(3), "later") << position;
+  }
+  EXPECT_EQ(suspected, (std::vector<std::int64_t>{3, 3, 3}));
+  ASSERT_TRUE(file->write_at(0, ByteView(intact)));
+  EXPECT_EQ(stopped.send(3), "known at 3");
+}
+
+TEST_F(LostRetries, ALostBatchIsStoredAgainWhenTheEarlierOnesAreDeleted) {
+  stopped.start_without({3});
+  ASSERT_EQ(LogRepair(*stopped.log).give_up(), true);
+  stopped.log->raise_high_watermark(5);
+  ASSERT_TRUE(stopped.log->delete_records_before(3) && enforce_retention(*stopped.log));
+  EXPECT_EQ(stopped.send(0), "out of order");
+  EXPECT_EQ(stopped.send(3), "stored at 5");
+  EXPECT_EQ(stopped.send(4), "stored at 6");
 }
 
 TEST_F(LostRetries, ProducersDoNotWaitLongerThanTheirRetriesLast) {
