@@ -44,7 +44,7 @@ struct Register {
 
 // A producer's oldest batch was refused as out of order, in a partition whose files were damaged.
 struct Refusal {
-  std::string partition;
+  Partition partition;
   const Sent* record = nullptr;  // the first of the batch
   std::string text;
 };

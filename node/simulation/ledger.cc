@@ -106,6 +106,11 @@ std::int64_t Ledger::read(const Fetched& fetched, std::int64_t offset, int node,
   return offset;
 }
 
+bool Ledger::is_passed_over(const Sent& record) const {
+  const auto stream = streams_.find(record.stream);
+  return record.offset < 0 && stream != streams_.end() && stream->second.rbegin()->first > record.number;
+}
+
 void Ledger::check_skipped(bool is_complete) const {
   std::map<std::string_view, std::int64_t> newest;  // the highest offset that may replace a key's value
   if (cleanup_ == Cleanup::kCompaction)

@@ -56,6 +56,8 @@ class Ledger {
   void place(Sent& record, std::int64_t offset, int node);
   // Takes the answer to a fetch with read_committed from `offset`. Returns the offset of the next fetch.
   std::int64_t read(const Fetched& fetched, std::int64_t offset, int node, LastValues* last_values = nullptr);
+  // Whether the log lacks this record, and has a later one of the same stream.
+  bool is_passed_over(const Sent& record) const;
   // Checks the offsets that reads have skipped. `is_complete`: the whole log was read after the last write.
   void check_skipped(bool is_complete) const;
 

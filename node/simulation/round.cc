@@ -284,10 +284,13 @@ class Round {
     note_step("the workloads have finished");
   }
 
-  // The error tells a producer that its batch is lost. That is true only if damage has hit the only copy.
+  // A batch whose only copy is lost cannot be stored in order if the producer's next one has stayed.
   void judge(const Refusal& refusal) const {
-    const auto has_reported = [&](const auto& entry) { return entry.second.has_lost(refusal.partition); };
-    if (refusal.record->offset >= 0 || std::ranges::none_of(hosts_, has_reported))
+    const auto has_reported = [&](const auto& entry) {
+      return entry.second.has_lost(refusal.partition.to_string());
+    };
+    if (!history_.ledgers.at(refusal.partition).is_passed_over(*refusal.record) ||
+        std::ranges::none_of(hosts_, has_reported))
       violate("producers_are_served", refusal.text);
   }
 

@@ -62,8 +62,8 @@ void Stream::settle(const Batch& batch, const protocol::ProduceResponse& respons
       concat(first.name, " of producer ", first.stream, " with sequence ",
              records::BatchView(batch.bytes).base_sequence(), " to ", partition_, " on node ", node);
   if (is_oldest && is_about_sequence(code) && ledger_.deletable() == 0) {
-    const Refusal refusal{partition_.to_string(), &first, concat(text, " gets ", protocol::error_name(code))};
-    if (history_.damaged[refusal.partition].empty()) violate("producers_are_served", refusal.text);
+    const Refusal refusal{partition_, &first, concat(text, " gets ", protocol::error_name(code))};
+    if (history_.damaged[partition_.to_string()].empty()) violate("producers_are_served", refusal.text);
     history_.refusals.push_back(refusal);
   }
   if (code == ErrorCode::kRequestTimedOut && history_.calm_since < batch.sent_at &&
