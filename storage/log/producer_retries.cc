@@ -23,18 +23,31 @@ std::unexpected<StorageError> awaits_repair(const Log& log) {
               concat(log.partition(), " cannot recognize a producer's retry until it is repaired"));
 }
 
-// Whether the segment has another batch than this producer's at the offset. Only a salvage puts one there.
-IoResult<bool> has_other_batch(const Segment& segment, std::int64_t producer_id, std::int64_t offset) {
+const Segment* segment_with(Log& log, std::int64_t offset) REQUIRES(log_writer) {
+  const auto& segments = log.segment_list().for_writer();
+  const auto above = std::ranges::upper_bound(segments, offset, {}, &Segment::base_offset);
+  return above == segments.begin() ? nullptr : std::prev(above)->get();
+}
+
+// Whether the segment has a filler or a marker at the offset. A salvage puts these in place of lost records.
+IoResult<bool> has_stand_in(const Segment& segment, std::int64_t producer_id, std::int64_t offset) {
   const auto found = segment.find(offset, segment.size());
   if (!found) return std::unexpected(found.error());
-  if (!*found || (*found)->base_offset > offset) return false;  // A compaction has removed it.
+  if (!*found || (*found)->base_offset > offset) return false;  // A compaction has removed the batch.
   const auto file = segment.file();
   if (!file) return std::unexpected(file.error());
   for (const auto depth : {BatchScanner::Depth::kHeaders, BatchScanner::Depth::kWhole}) {
     BatchScanner scanner(**file, (*found)->position, segment.size(), depth, records::kBatchHeaderBytes);
-    if (scanner.next() != ScanOutcome::kBatch) break;
-    if (scanner.batch().producer_id() == producer_id && !scanner.batch().is_control()) return false;
-    if (depth == BatchScanner::Depth::kWhole && scanner.batch().crc_is_valid()) return true;
+    const auto outcome = scanner.next();
+    if (!outcome) return std::unexpected(outcome.error());
+    if (*outcome != ScanOutcome::kBatch) break;
+    const records::BatchView& batch = scanner.batch();
+    if (batch.producer_id() == producer_id && !batch.is_control()) return false;
+    if (!batch.is_control() && batch.count() > 0) break;
+    // No checksum covers the offset of the batch.
+    const auto next = scanner.peek_next().value_or(std::nullopt);
+    if (next && next->base_offset < batch.next_offset()) break;
+    if (depth == BatchScanner::Depth::kWhole && batch.crc_is_valid()) return true;
   }
   return std::unexpected(IoError{EBADMSG, "the batch is damaged"});
 }
@@ -42,11 +55,16 @@ IoResult<bool> has_other_batch(const Segment& segment, std::int64_t producer_id,
 // Inside the known damage, a repair may still bring the batch back.
 StorageResult<bool> was_given_up(Log& log, std::int64_t producer_id, std::int64_t offset)
     REQUIRES(log_writer) {
-  if (const auto damage = log.damage(); damage && damage->from <= offset && offset < damage->to) return false;
-  const auto& segments = log.segment_list().for_writer();
-  const auto above = std::ranges::upper_bound(segments, offset, {}, &Segment::base_offset);
-  if (above == segments.begin()) return false;
-  if (const auto is_other = has_other_batch(**std::prev(above), producer_id, offset)) return *is_other;
+  const auto damage = log.damage();
+  if (damage && damage->from <= offset && offset < damage->to) return false;
+  const Segment* segment = segment_with(log, offset);
+  if (segment == nullptr) return false;
+  const auto is_replaced = has_stand_in(*segment, producer_id, offset);
+  if (is_replaced) return *is_replaced;
+  // A search cannot pass the damage before the batch.
+  if (damage && is_replaced.error().code == EBADMSG && segment->base_offset() <= damage->to &&
+      damage->to <= offset)
+    return false;
   log.suspect(offset);
   return awaits_repair(log);
 }
@@ -64,8 +82,15 @@ StorageResult<void> revise_window(Log& log, const records::BatchView& retry) REQ
     if (is_earlier) break;
     const auto is_lost = was_given_up(log, entry.producer_id, known.first_offset());
     if (!is_lost) return std::unexpected(is_lost.error());
+    if (!*is_lost) continue;
+    // A snapshot has only the last batch, so the retry may be of an earlier one in the same hole.
+    const std::int64_t before = known.first_offset() - 1;
+    const Segment* segment = segment_with(log, before);
+    const bool has_lost_more =
+        segment != nullptr && has_stand_in(*segment, entry.producer_id, before) == true;
     const MutexLock state(log.locks().state());
-    if (*is_lost) log.producers().state().forget(entry.producer_id, known);
+    log.producers().state().forget(entry.producer_id, known,
+                                   has_lost_more ? retry.base_sequence() : known.first_sequence());
   }
   return {};
 }
@@ -90,9 +115,8 @@ StorageResult<void> prepare_for_retries(Log& log, std::span<const records::Batch
     }
     if (!known) continue;
     has_duplicate = true;
-    // It would be acknowledged even if the followers got a filler in its place.
-    if (lacks_records && known->last_offset >= std::max(damage.from, log.high_watermark()) &&
-        known->first_offset() < damage.to)
+    // The repair may give the batch up.
+    if (lacks_records && known->last_offset >= damage.from && known->first_offset() < damage.to)
       return awaits_repair(log);
   }
   if (lacks_records && !has_duplicate && (are_out_of_order || log.producers().may_miss_retries()))

@@ -157,10 +157,10 @@ void ProducerEntry::set_epoch(std::int16_t new_epoch) {
   epoch = new_epoch;
 }
 
-void ProducerEntry::forget(const ProducerBatch& batch) {
+void ProducerEntry::forget(const ProducerBatch& batch, std::int32_t next_sequence) {
   const auto removed = std::ranges::remove(std::span(batches_.data(), count_), batch);
   count_ = static_cast<std::uint8_t>(count_ - removed.size());
-  sequence_before_ = batch.first_sequence() - 1;
+  sequence_before_ = next_sequence - 1;
   has_short_window &= has_batches();
 }
 
@@ -339,8 +339,9 @@ std::size_t ProducerState::expire(std::int64_t now_ms, std::int64_t age_ms) {
   });
 }
 
-void ProducerState::forget(std::int64_t producer_id, const ProducerBatch& batch) {
-  if (const auto found = producers_.find(producer_id); found != producers_.end()) found->second.forget(batch);
+void ProducerState::forget(std::int64_t producer_id, const ProducerBatch& batch, std::int32_t next_sequence) {
+  if (const auto found = producers_.find(producer_id); found != producers_.end())
+    found->second.forget(batch, next_sequence);
 }
 
 void ProducerState::reopen_windows() {

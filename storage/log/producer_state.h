@@ -59,8 +59,8 @@ class ProducerEntry {
   // A different epoch drops the batches of the old one.
   void set_epoch(std::int16_t new_epoch);
   void forget_batches() { count_ = 0; }
-  // If no batch remains, the producer must go on with this one.
-  void forget(const ProducerBatch& batch);
+  // If no batch remains, the producer must go on with `next_sequence`.
+  void forget(const ProducerBatch& batch, std::int32_t next_sequence);
   // Drops the batches before a gap in the sequences, and marks a window that has room as short.
   void reopen_window();
   // Inserts earlier batches of this epoch, oldest first, before the known ones.
@@ -69,7 +69,7 @@ class ProducerEntry {
  private:
   std::array<ProducerBatch, kWindow> batches_{};
   std::uint8_t count_ = 0;
-  std::int32_t sequence_before_ = -1;  // of the batch that was forgotten last
+  std::int32_t sequence_before_ = -1;  // see forget()
 };
 
 // A transaction that an end-of-transaction marker closed in this partition.
@@ -177,7 +177,7 @@ class ProducerState {
   void add_open_transaction(std::int64_t producer_id, std::int64_t first_offset);
 
   // For a batch that the log has lost.
-  void forget(std::int64_t producer_id, const ProducerBatch& batch);
+  void forget(std::int64_t producer_id, const ProducerBatch& batch, std::int32_t next_sequence);
   // Call this when the log has got back batches that were missing.
   void reopen_windows();
   // Returns the producers that still have only the last batch of their snapshot and what came after it.

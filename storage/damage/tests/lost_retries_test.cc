@@ -106,12 +106,37 @@ TEST_F(LostRetries, ALostBatchIsNotStoredAfterItsSuccessor) {
   EXPECT_EQ(stopped.send(3), "known at 3");
 }
 
-TEST_F(LostRetries, ADamagedBatchIsAcknowledgedOnlyIfItIsCommitted) {
+TEST_F(LostRetries, ADamagedBatchIsNotAcknowledged) {
   stopped.start_without({3});
+  stopped.log->raise_high_watermark(5);
   EXPECT_EQ(stopped.send(3), "later");
-  stopped.log->raise_high_watermark(4);
-  EXPECT_EQ(stopped.send(3), "known at 3");
+  EXPECT_EQ(stopped.send(2), "known at 2");
   EXPECT_EQ(stopped.send(4), "stored at 5");
+}
+
+TEST_F(LostRetries, AllBatchesOfAProducerAreStoredAgain) {
+  stopped.start_without({0, 1, 2, 3});
+  ASSERT_EQ(LogRepair(*stopped.log).give_up(), true);
+  for (std::int32_t sequence = 0; sequence < 4; ++sequence)
+    EXPECT_EQ(stopped.send(sequence), concat("stored at ", 5 + sequence));
+}
+
+TEST_F(LostRetries, DamageToTheBatchBeforeIsNoLoss) {
+  for (Replica* replica : {&stopped, &killed}) {
+    replica->start_without({});
+    const Buffer before = replica == &stopped ? data_batch(8, 0, 0) : marker_batch(8, 0, true);
+    ASSERT_TRUE(append(*replica->log, make_batch({})));
+    const auto segment = replica->log->segment_list().copy().back();
+    const std::int64_t position = segment->size();
+    ASSERT_TRUE(append(*replica->log, before, {.origin = AppendOrigin::kCoordinator}));
+    ASSERT_EQ(replica->send(4), "stored at 7");
+    // The batch at offset 6 claims to be at 7.
+    ASSERT_TRUE(segment->file().value()->write_at(position + 7, ByteView(Buffer{7})));
+    EXPECT_EQ(replica->send(4), "later");
+    ASSERT_TRUE(segment->file().value()->write_at(position, ByteView(Buffer(20))));
+    replica->log->health().note_damage({6, 7, "zeros"});
+    EXPECT_EQ(replica->send(4), "known at 7");
+  }
 }
 
 TEST_F(LostRetries, AnEarlierBatchIsKnownAgainAfterTheRepair) {
