@@ -114,6 +114,12 @@ TEST_F(LostRetries, ADamagedBatchIsNotAcknowledged) {
   EXPECT_EQ(stopped.send(4), "stored at 5");
 }
 
+TEST_F(LostRetries, AnIntactBatchBetweenDamagedOnesIsAcknowledged) {
+  stopped.start_without({1, 3});
+  EXPECT_EQ(stopped.send(2), "known at 2");
+  EXPECT_EQ(stopped.send(1), "later");
+}
+
 TEST_F(LostRetries, AllBatchesOfAProducerAreStoredAgain) {
   stopped.start_without({0, 1, 2, 3});
   ASSERT_EQ(LogRepair(*stopped.log).give_up(), true);
@@ -177,14 +183,14 @@ TEST_F(LostRetries, AFlippedBitIsNoLoss) {
   const auto file = stopped.log->segment_list().copy()[3]->file().value();
   const Buffer intact =
       *stopped.files.content(concat(stopped.harness.directory, '/', offset_name(3), ".log"));
-  // These bytes have the control flag, the producer id and the format.
-  for (const std::size_t position : {22u, 49u, 16u}) {
+  // These bytes have the control flag, the producer id, the format and a record.
+  for (const std::size_t position : {22u, 49u, 16u, 65u}) {
     Buffer bytes = intact;
     bytes[position] ^= 0x20;
     ASSERT_TRUE(file->write_at(0, ByteView(bytes)));
     EXPECT_EQ(stopped.send(3), "later") << position;
   }
-  EXPECT_EQ(suspected, (std::vector<std::int64_t>{3, 3, 3}));
+  EXPECT_EQ(suspected, (std::vector<std::int64_t>{3, 3, 3, 3}));
   ASSERT_TRUE(file->write_at(0, ByteView(intact)));
   EXPECT_EQ(stopped.send(3), "known at 3");
 }
