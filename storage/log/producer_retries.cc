@@ -27,17 +27,25 @@ std::unexpected<StorageError> awaits_repair(const Log& log) {
 enum class Stored : std::uint8_t {
   kBatch,
   kStandIn,  // a filler or a marker, which a salvage puts in place of lost records
-  kNothing,  // as after retention or a compaction
+  kUnknown,  // Retention or a compaction has removed the batch, or known damage before it stops a search.
 };
 
-IoResult<Stored> find_stored(Log& log, std::int64_t producer_id, std::int64_t offset) REQUIRES(log_writer) {
+IoResult<Stored> find_stored(Log& log, const Damage& damage, std::int64_t producer_id, std::int64_t offset)
+    REQUIRES(log_writer) {
   const auto& segments = log.segment_list().for_writer();
   const auto above = std::ranges::upper_bound(segments, offset, {}, &Segment::base_offset);
-  if (above == segments.begin()) return Stored::kNothing;
+  if (above == segments.begin()) return Stored::kUnknown;
   const Segment& segment = **std::prev(above);
   const auto found = segment.find(offset, segment.size());
+  const bool follows_damage =
+      damage.from < damage.to && segment.base_offset() < damage.to && damage.to <= offset;
+  if (!found && found.error().code == EBADMSG && follows_damage) return Stored::kUnknown;
   if (!found) return std::unexpected(found.error());
-  if (!*found || (*found)->base_offset > offset) return Stored::kNothing;
+  if (!*found || (*found)->base_offset > offset) {
+    if (log.config()->cleanup_compact || segment.size() == 0 || offset < log.log_start_offset())
+      return Stored::kUnknown;
+    return std::unexpected(IoError{EILSEQ, "the batch has another offset"});
+  }
   const auto file = segment.file();
   if (!file) return std::unexpected(file.error());
   BatchScanner scanner(**file, (*found)->position, segment.size(), BatchScanner::Depth::kWhole);
@@ -57,12 +65,10 @@ IoResult<Stored> find_stored(Log& log, std::int64_t producer_id, std::int64_t of
 // Fails while a repair may still bring the batch back, or give it up.
 StorageResult<bool> was_given_up(Log& log, const Damage& damage, std::int64_t producer_id,
                                  std::int64_t offset) REQUIRES(log_writer) {
-  const auto stored = find_stored(log, producer_id, offset);
+  const auto stored = find_stored(log, damage, producer_id, offset);
   if (stored == Stored::kBatch) return false;
   if (damage.from <= offset && offset < damage.to) return awaits_repair(log);
   if (stored) return *stored == Stored::kStandIn;
-  // A search cannot pass the damage before the batch.
-  if (stored.error().code == EBADMSG && log.is_damaged() && damage.to <= offset) return false;
   log.suspect(offset);
   return awaits_repair(log);
 }
@@ -82,7 +88,7 @@ StorageResult<void> forget_lost(Log& log, const Damage& damage, const records::B
     if (!*is_lost) continue;
     // A snapshot has only the last batch, so the retry may be of an earlier one in the same hole.
     const bool has_lost_more =
-        find_stored(log, entry.producer_id, known.first_offset() - 1) == Stored::kStandIn;
+        find_stored(log, damage, entry.producer_id, known.first_offset() - 1) == Stored::kStandIn;
     const MutexLock state(log.locks().state());
     log.producers().state().forget(entry.producer_id, known,
                                    has_lost_more ? retry.base_sequence() : known.first_sequence());

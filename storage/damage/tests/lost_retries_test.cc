@@ -120,6 +120,12 @@ TEST_F(LostRetries, AnIntactBatchBetweenDamagedOnesIsAcknowledged) {
   EXPECT_EQ(stopped.send(1), "later");
 }
 
+TEST_F(LostRetries, KnownDamageDoesNotHideThatOfAnotherSegment) {
+  stopped.start_without({1});
+  ASSERT_TRUE(stopped.log->segment_list().copy()[3]->file().value()->write_at(0, ByteView(Buffer(20))));
+  EXPECT_EQ(stopped.send(3), "later");
+}
+
 TEST_F(LostRetries, AllBatchesOfAProducerAreStoredAgain) {
   stopped.start_without({0, 1, 2, 3});
   ASSERT_EQ(LogRepair(*stopped.log).give_up(), true);
@@ -183,14 +189,14 @@ TEST_F(LostRetries, AFlippedBitIsNoLoss) {
   const auto file = stopped.log->segment_list().copy()[3]->file().value();
   const Buffer intact =
       *stopped.files.content(concat(stopped.harness.directory, '/', offset_name(3), ".log"));
-  // These bytes have the control flag, the producer id, the format and a record.
-  for (const std::size_t position : {22u, 49u, 16u, 65u}) {
+  // These bytes have the control flag, the producer id, the format, a record and the offset.
+  for (const std::size_t position : {22u, 49u, 16u, 65u, 7u}) {
     Buffer bytes = intact;
     bytes[position] ^= 0x20;
     ASSERT_TRUE(file->write_at(0, ByteView(bytes)));
     EXPECT_EQ(stopped.send(3), "later") << position;
   }
-  EXPECT_EQ(suspected, (std::vector<std::int64_t>{3, 3, 3, 3}));
+  EXPECT_EQ(suspected, (std::vector<std::int64_t>{3, 3, 3, 3, 3}));
   ASSERT_TRUE(file->write_at(0, ByteView(intact)));
   EXPECT_EQ(stopped.send(3), "known at 3");
 }
