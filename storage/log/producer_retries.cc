@@ -30,8 +30,8 @@ enum class Stored : std::uint8_t {
   kUnknown,  // Retention or a compaction has removed the batch, or known damage before it stops a search.
 };
 
-IoResult<Stored> find_stored(Log& log, const Damage& damage, std::int64_t producer_id, std::int64_t offset)
-    REQUIRES(log_writer) {
+IoResult<Stored> find_stored(Log& log, const Damage& damage, const records::BatchView& retry,
+                             std::int64_t offset) REQUIRES(log_writer) {
   const auto& segments = log.segment_list().for_writer();
   const auto above = std::ranges::upper_bound(segments, offset, {}, &Segment::base_offset);
   if (above == segments.begin()) return Stored::kUnknown;
@@ -42,8 +42,10 @@ IoResult<Stored> find_stored(Log& log, const Damage& damage, std::int64_t produc
   if (!found && found.error().code == EBADMSG && follows_damage) return Stored::kUnknown;
   if (!found) return std::unexpected(found.error());
   if (!*found || (*found)->base_offset > offset) {
-    if (log.config()->cleanup_compact || segment.size() == 0 || offset < log.log_start_offset())
-      return Stored::kUnknown;
+    // Under an earlier policy, a compaction may have removed the batches of an ended transaction.
+    const bool may_be_compacted =
+        above != segments.end() && (log.config()->cleanup_compact || retry.is_transactional());
+    if (may_be_compacted || segment.size() == 0 || offset < log.log_start_offset()) return Stored::kUnknown;
     return std::unexpected(IoError{EILSEQ, "the batch has another offset"});
   }
   const auto file = segment.file();
@@ -53,7 +55,8 @@ IoResult<Stored> find_stored(Log& log, const Damage& damage, std::int64_t produc
   if (!outcome) return std::unexpected(outcome.error());
   if (const records::BatchView& batch = scanner.batch();
       *outcome == ScanOutcome::kBatch && batch.crc_is_valid()) {
-    if (batch.producer_id() == producer_id && !batch.is_control()) return Stored::kBatch;
+    if (batch.producer_id() == retry.producer_id() && !batch.is_control() && batch.base_offset() == offset)
+      return Stored::kBatch;
     // No checksum covers the offset of the batch.
     const auto next = scanner.peek_next().value_or(std::nullopt);
     if ((batch.is_control() || batch.count() == 0) && (!next || next->base_offset >= batch.next_offset()))
@@ -63,9 +66,9 @@ IoResult<Stored> find_stored(Log& log, const Damage& damage, std::int64_t produc
 }
 
 // Fails while a repair may still bring the batch back, or give it up.
-StorageResult<bool> was_given_up(Log& log, const Damage& damage, std::int64_t producer_id,
+StorageResult<bool> was_given_up(Log& log, const Damage& damage, const records::BatchView& retry,
                                  std::int64_t offset) REQUIRES(log_writer) {
-  const auto stored = find_stored(log, damage, producer_id, offset);
+  const auto stored = find_stored(log, damage, retry, offset);
   if (stored == Stored::kBatch) return false;
   if (damage.from <= offset && offset < damage.to) return awaits_repair(log);
   if (stored) return *stored == Stored::kStandIn;
@@ -83,12 +86,11 @@ StorageResult<void> forget_lost(Log& log, const Damage& damage, const records::B
     // Sequences have 31 bits, and wrap around.
     const bool is_earlier = ((std::int64_t{known.last_sequence} - retry.base_sequence()) & (1 << 30)) != 0;
     if (is_earlier) break;
-    const auto is_lost = was_given_up(log, damage, entry.producer_id, known.first_offset());
+    const auto is_lost = was_given_up(log, damage, retry, known.first_offset());
     if (!is_lost) return std::unexpected(is_lost.error());
     if (!*is_lost) continue;
     // A snapshot has only the last batch, so the retry may be of an earlier one in the same hole.
-    const bool has_lost_more =
-        find_stored(log, damage, entry.producer_id, known.first_offset() - 1) == Stored::kStandIn;
+    const bool has_lost_more = find_stored(log, damage, retry, known.first_offset() - 1) == Stored::kStandIn;
     const MutexLock state(log.locks().state());
     log.producers().state().forget(entry.producer_id, known,
                                    has_lost_more ? retry.base_sequence() : known.first_sequence());
@@ -101,7 +103,7 @@ StorageResult<bool> repeats_kept_batch(Log& log, const Damage& damage, const rec
   // The second turn also knows the batches that a snapshot lacks.
   for (const bool has_recalled : {false, true}) {
     if (const auto known = repeated_by(log, batch)) {
-      const auto is_lost = was_given_up(log, damage, batch.producer_id(), known->first_offset());
+      const auto is_lost = was_given_up(log, damage, batch, known->first_offset());
       if (!is_lost) return is_lost;
       if (!*is_lost) return true;
     } else if (!is_out_of_order) {

@@ -126,6 +126,20 @@ TEST_F(LostRetries, KnownDamageDoesNotHideThatOfAnotherSegment) {
   EXPECT_EQ(stopped.send(3), "later");
 }
 
+TEST_F(LostRetries, ABatchOfTheActiveSegmentWithAnotherOffsetIsNotAcknowledged) {
+  stopped.harness.config->cleanup_compact = true;
+  stopped.start_without({});
+  const auto segment = stopped.log->segment_list().copy().back();
+  const std::int64_t position = segment->size();
+  const Buffer batch = data_batch(7, 0, 4, 3);
+  ASSERT_EQ(append(*stopped.log, batch).value().first_offset, 5);
+  for (const std::uint8_t offset : Buffer{4, 7}) {
+    ASSERT_TRUE(segment->file().value()->write_at(position + 7, ByteView(Buffer{offset})));
+    const auto retried = append(*stopped.log, batch);
+    EXPECT_TRUE(!retried && retried.error().code == StorageErrorCode::kDamaged) << int{offset};
+  }
+}
+
 TEST_F(LostRetries, AllBatchesOfAProducerAreStoredAgain) {
   stopped.start_without({0, 1, 2, 3});
   ASSERT_EQ(LogRepair(*stopped.log).give_up(), true);
