@@ -41,28 +41,30 @@ IoResult<Stored> find_stored(Log& log, const Damage& damage, const records::Batc
       damage.from < damage.to && segment.base_offset() < damage.to && damage.to <= offset;
   if (!found && found.error().code == EBADMSG && follows_damage) return Stored::kUnknown;
   if (!found) return std::unexpected(found.error());
-  if (!*found || (*found)->base_offset > offset) {
-    // Under an earlier policy, a compaction may have removed the batches of an ended transaction.
-    const bool may_be_compacted =
-        above != segments.end() && (log.config()->cleanup_compact || retry.is_transactional());
-    if (may_be_compacted || segment.size() == 0 || offset < log.log_start_offset()) return Stored::kUnknown;
-    return std::unexpected(IoError{EILSEQ, "the batch has another offset"});
-  }
+  // Of the batches that a producer may repeat, a compaction removes only those of ended transactions.
+  const bool may_be_removed = log.config()->cleanup_compact || retry.is_transactional() ||
+                              segment.size() == 0 || offset < log.log_start_offset();
+  const auto damaged = std::unexpected(IoError{EILSEQ, "the batch is damaged"});
+  if (!*found) return may_be_removed ? IoResult<Stored>(Stored::kUnknown) : damaged;
   const auto file = segment.file();
   if (!file) return std::unexpected(file.error());
   BatchScanner scanner(**file, (*found)->position, segment.size(), BatchScanner::Depth::kWhole);
   const auto outcome = scanner.next();
   if (!outcome) return std::unexpected(outcome.error());
-  if (const records::BatchView& batch = scanner.batch();
-      *outcome == ScanOutcome::kBatch && batch.crc_is_valid()) {
-    if (batch.producer_id() == retry.producer_id() && !batch.is_control() && batch.base_offset() == offset)
-      return Stored::kBatch;
-    // No checksum covers the offset of the batch.
-    const auto next = scanner.peek_next().value_or(std::nullopt);
-    if ((batch.is_control() || batch.count() == 0) && (!next || next->base_offset >= batch.next_offset()))
-      return Stored::kStandIn;
+  const records::BatchView& batch = scanner.batch();
+  if (*outcome != ScanOutcome::kBatch || !batch.crc_is_valid()) return damaged;
+  // No checksum covers the offset of a batch, so the rest looks for signs that it has changed.
+  const bool is_own = batch.producer_id() == retry.producer_id() && !batch.is_control();
+  if (batch.base_offset() > offset) {
+    const bool has_moved = is_own && batch.producer_epoch() == retry.producer_epoch() &&
+                           batch.base_sequence() == retry.base_sequence();
+    return may_be_removed && !has_moved ? IoResult<Stored>(Stored::kUnknown) : damaged;
   }
-  return std::unexpected(IoError{EILSEQ, "the batch is damaged"});
+  if (is_own && batch.base_offset() == offset) return Stored::kBatch;
+  const auto next = scanner.peek_next().value_or(std::nullopt);
+  if (next && next->base_offset < batch.next_offset()) return damaged;
+  const bool stands_in = batch.is_control() || (batch.count() == 0 && !batch.has_producer_id());
+  return stands_in ? IoResult<Stored>(Stored::kStandIn) : damaged;
 }
 
 // Fails while a repair may still bring the batch back, or give it up.

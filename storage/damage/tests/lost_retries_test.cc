@@ -140,6 +140,33 @@ TEST_F(LostRetries, ABatchOfTheActiveSegmentWithAnotherOffsetIsNotAcknowledged) 
   }
 }
 
+TEST_F(LostRetries, AnEmptiedBatchWithAnotherOffsetIsNoFiller) {
+  stopped.start_without({});
+  const auto segment = stopped.log->segment_list().copy().back();
+  const std::int64_t position = segment->size();
+  const Buffer batch = data_batch(7, 0, 4, 3);
+  ASSERT_EQ(append(*stopped.log, batch).value().first_offset, 5);
+  records::BatchOptions emptied;
+  emptied.base_offset = 4;
+  emptied.producer_id = 7;
+  ASSERT_TRUE(segment->file().value()->write_at(position, ByteView(records::BatchBuilder(emptied).build(2))));
+  EXPECT_FALSE(append(*stopped.log, batch));
+}
+
+TEST_F(LostRetries, AGapOfACompactionInTheActiveSegmentIsNoDamage) {
+  stopped.harness.config->cleanup_compact = true;
+  stopped.start_without({});
+  const auto segment = stopped.log->segment_list().copy().back();
+  const std::int64_t position = segment->size();
+  ASSERT_EQ(stopped.send(4), "stored at 5");
+  ASSERT_EQ(stopped.send(5), "stored at 6");
+  Buffer later = data_batch(7, 0, 5);
+  records::set_base_offset(later, 6);
+  ASSERT_TRUE(segment->file().value()->write_at(position, ByteView(later)));
+  segment->set_size(position + std::ssize(later));
+  EXPECT_EQ(stopped.send(4), "known at 5");
+}
+
 TEST_F(LostRetries, AllBatchesOfAProducerAreStoredAgain) {
   stopped.start_without({0, 1, 2, 3});
   ASSERT_EQ(LogRepair(*stopped.log).give_up(), true);
