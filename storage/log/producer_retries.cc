@@ -41,9 +41,10 @@ IoResult<Stored> find_stored(Log& log, const Damage& damage, const records::Batc
       damage.from < damage.to && segment.base_offset() < damage.to && damage.to <= offset;
   if (!found && found.error().code == EBADMSG && follows_damage) return Stored::kUnknown;
   if (!found) return std::unexpected(found.error());
-  // Of the batches that a producer may repeat, a compaction removes only those of ended transactions.
-  const bool may_be_removed = log.config()->cleanup_compact || retry.is_transactional() ||
-                              segment.size() == 0 || offset < log.log_start_offset();
+  // A compaction may have removed a transaction's batches under an earlier policy.
+  const bool may_be_compacted =
+      (log.config()->cleanup_compact || retry.is_transactional()) && offset < log.last_stable_offset();
+  const bool may_be_removed = may_be_compacted || segment.size() == 0 || offset < log.log_start_offset();
   const auto damaged = std::unexpected(IoError{EILSEQ, "the batch is damaged"});
   if (!*found) return may_be_removed ? IoResult<Stored>(Stored::kUnknown) : damaged;
   const auto file = segment.file();

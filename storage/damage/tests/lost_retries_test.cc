@@ -164,6 +164,8 @@ TEST_F(LostRetries, AGapOfACompactionInTheActiveSegmentIsNoDamage) {
   records::set_base_offset(later, 6);
   ASSERT_TRUE(segment->file().value()->write_at(position, ByteView(later)));
   segment->set_size(position + std::ssize(later));
+  EXPECT_EQ(stopped.send(4), "later") << "no compaction passes the last stable offset";
+  stopped.log->raise_high_watermark(7);
   EXPECT_EQ(stopped.send(4), "known at 5");
 }
 
