@@ -488,7 +488,7 @@ ActiveController::Decided<HealthVerdict> ActiveController::report_vitals(std::in
 // If no other voter can win, this node is elected again. So it pauses between its attempts.
 void ActiveController::resign_if_sick() {
   constexpr std::int64_t kPauseMs = 60'000;
-  const bool is_sick = std::exchange(is_sick_without_broker_, false) ||
+  const bool is_sick = std::exchange(is_sick_without_broker_, false) || has_stuck_thread_ ||
                        (sick_.aside() == config_.node_id && knows_own_sickness_);
   if (!is_sick || !quorum_.leads() || quorum_.core().voters().size() < 3 ||
       clock_.monotonic_ms() < next_resignation_ms_)

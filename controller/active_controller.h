@@ -1,6 +1,7 @@
 // The controller without its thread: turns commands and time into records, which the quorum commits.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -62,6 +63,8 @@ class ActiveController final : QuorumDriver::Listener {
   ApiError append(MetadataRecords records);
   // See Controller::trouble. Thread-safe.
   std::string_view trouble() const;
+  // See Controller::set_stuck_thread. Thread-safe.
+  void set_stuck_thread(bool is_stuck) { has_stuck_thread_ = is_stuck; }
 
   // --- other nodes ---
   // The errors of decide(): the reply holds if it is not set.
@@ -160,6 +163,7 @@ class ActiveController final : QuorumDriver::Listener {
   bool is_sick_without_broker_ = false;   // until the next housekeeping
   std::int64_t last_balance_ms_ = 0;      // monotonic
   std::int64_t last_token_check_ms_ = 0;  // monotonic
+  std::atomic<bool> has_stuck_thread_ = false;
 
   const ControllerRegistration registration_;  // of this process
   ControllerMeasurements measurements_;

@@ -83,6 +83,7 @@ class Controller::Worker {
 
   std::shared_ptr<const MetadataImage> image() const { return image_.load(); }
   std::string_view trouble() const { return active_.trouble(); }
+  void set_stuck_thread(bool is_stuck) { active_.set_stuck_thread(is_stuck); }
   const ControllerMeasurements& measurements() const { return active_.measurements(); }
 
   // Queues `decide(const ActiveController&, image)` and passes its reply to `done` after the commit. On
@@ -380,6 +381,10 @@ void Controller::report_vitals(std::int32_t broker, Vitals vitals, Done<ApiResul
   worker_->act([broker, vitals = std::move(vitals)](
                    ActiveController& active) { return active.report_vitals(broker, vitals); },
                std::move(done));
+}
+
+void Controller::set_stuck_thread(bool is_stuck) {
+  worker_->set_stuck_thread(is_stuck);
 }
 
 void Controller::report_replicas(std::int32_t broker, ReplicaReport report) {

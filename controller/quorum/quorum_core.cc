@@ -350,7 +350,8 @@ QuorumActions QuorumCore::resign() {
   QuorumActions actions;
   if (role_ != Role::kLeader) return actions;
   role_ = Role::kResigned;
-  campaign_after(times_.election_ms + random_ms(times_.election_ms));
+  // The others campaign first, even if they miss the announcement.
+  campaign_after(times_.fetch_ms + times_.election_ms + random_ms(times_.election_ms));
   actions.emplace_back(ChangeLeader{state_.epoch, -1});
   if (voters_.is_only(self_)) return actions;
   AnnounceResignation leaving;

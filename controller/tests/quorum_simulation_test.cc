@@ -191,6 +191,25 @@ TEST(QuorumSimulationTest, ALeaderWithAFullDiskResignsAndReturns) {
   check_end(quorum);
 }
 
+TEST(QuorumSimulationTest, ALeaderWithAStuckThreadLeavesTheQuorumToOthers) {
+  Quorum quorum(1);
+  const std::int32_t first = settle(quorum);
+  quorum.stick_thread(first);
+  quorum.run(1'000);
+  ASSERT_EQ(quorum.leaders().size(), 1u);
+  EXPECT_NE(quorum.leaders().front(), first);
+}
+
+TEST(QuorumSimulationTest, AQuorumWhoseThreadsAreAllStuckKeepsALeader) {
+  Quorum quorum(1);
+  settle(quorum);
+  for (std::int32_t id = 1; id <= kNodes; ++id) quorum.stick_thread(id);
+  quorum.run(5'000);
+  quorum.create_topic();
+  quorum.run(100);
+  EXPECT_EQ(quorum.acknowledged(), 2u);
+}
+
 TEST(QuorumSimulationTest, AVoterThatIsFullDuringAnElectionVotesLater) {
   Quorum quorum(1);
   const std::int32_t first = settle(quorum), full = first % kNodes + 1;

@@ -404,6 +404,14 @@ TEST_F(Election, ALeaderWithoutFollowersResigns) {
   EXPECT_FALSE(core.is_leader());
 }
 
+TEST_F(Election, ALeaderThatResignsWaitsUntilItsFollowersMissIt) {
+  core.start();
+  win();
+  core.tick(1'500);
+  ASSERT_TRUE(find<AnnounceResignation>(core.resign()));
+  EXPECT_GT(core.next_tick_ms(), 1'500 + QuorumTimes().fetch_ms);
+}
+
 TEST_F(Election, RecordsAreCommittedByAMajority) {
   core.start();
   win();

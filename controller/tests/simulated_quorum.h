@@ -47,6 +47,7 @@ class Quorum : Arbiter {
   void fill_disk(std::int32_t id, bool is_full = true) {
     at(id).files->set_capacity(is_full ? 0 : INT64_MAX);
   }
+  void stick_thread(std::int32_t id) { at(id).node->active->set_stuck_thread(true); }
   const ActiveController& controller(std::int32_t id) { return *at(id).node->active; }
 
   void run(std::int64_t ms) {

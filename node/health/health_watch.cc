@@ -112,6 +112,8 @@ Symptoms::Sample HealthWatch::take_sample() {
 
 void HealthWatch::check() {
   symptoms_.add(take_sample());
+  // The vitals would not do: a heartbeat may need the stuck thread.
+  node_.controller().set_stuck_thread(symptoms_.has_stuck_thread());
   controller::HealthVerdict verdict = node_.exchange_vitals({symptoms_.delay_ms(), symptoms_.ailment()});
   verdict_waits_ = verdict.should_probe ? 0 : verdict_waits_ + 1;
   if (!verdict.should_probe && symptoms_.outlives_verdict()) verdict.set_aside_for.clear();

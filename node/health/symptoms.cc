@@ -37,12 +37,16 @@ std::int32_t Symptoms::delay_ms() const {
 }
 
 std::string Symptoms::ailment() const {
-  const bool is_stuck = last_.thread_waits >= kHungSamples;
+  const bool is_stuck = has_stuck_thread();
   if (disk_waits() >= kHungSamples || (is_stuck && last_.call_waits >= kHungSamples - 1))
     return "its disk hangs";
   if (slow_probes_ % 2 == 1 && (is_stuck || std::popcount(slow_probes_) >= kSlowSamples))
     return "its disk is slow";
   return is_stuck ? "one of its I/O threads is stuck" : "";
+}
+
+bool Symptoms::has_stuck_thread() const {
+  return last_.thread_waits >= kHungSamples;
 }
 
 bool Symptoms::is_grave() const {

@@ -27,6 +27,7 @@ class Symptoms {
   // These two as in controller::Vitals.
   std::int32_t delay_ms() const;
   std::string ailment() const;
+  bool has_stuck_thread() const;
   // Whether the node is not ready, even without a verdict of the controller.
   bool is_grave() const;
   // Whether clients would wait here in vain, although other brokers have probably taken over.
