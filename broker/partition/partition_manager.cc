@@ -83,7 +83,6 @@ void PartitionManager::put(const std::string& name, TopicPointer topic) {
 void PartitionManager::drop(const std::string& name) {
   const TopicPointer gone = topic(name);
   if (!gone) return;
-  std::erase_if(without_space_, [&](const TopicPartition& partition) { return partition.topic == name; });
   {
     const SpreadWriteLock lock(mutex_);
     by_name_.erase(name);
@@ -93,10 +92,14 @@ void PartitionManager::drop(const std::string& name) {
     if (gone->partitions[i]) {
       retire(gone->partitions[i]);
     } else if (gone->is_here[i]) {
-      // Its log could not be opened.
-      (void)logs_.remove({name, static_cast<std::int32_t>(i)});
+      remove_unopened({name, static_cast<std::int32_t>(i)});
     }
   }
+}
+
+void PartitionManager::remove_unopened(const TopicPartition& name) {
+  without_space_.erase(name);
+  (void)logs_.remove(name);  // There may be no folder.
 }
 
 void PartitionManager::retire(const std::shared_ptr<Partition>& partition) {
@@ -161,7 +164,10 @@ void PartitionManager::apply(const controller::MetadataImage& image, const std::
     const bool is_known = known && index < known->partitions.size();
     auto slot = is_known ? known->partitions[index] : nullptr;
     if (partition == nullptr || !partition->has_replica(broker_id_)) {
-      if (slot) moved_away.push_back(std::move(slot));
+      if (slot)
+        moved_away.push_back(std::move(slot));
+      else if (is_known && known->is_here[index])
+        remove_unopened({name, number});
       continue;
     }
     next->is_here[index] = true;

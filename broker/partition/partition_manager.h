@@ -93,6 +93,8 @@ class PartitionManager {
   void put(const std::string& name, TopicPointer topic);
   void drop(const std::string& name);
   void retire(const std::shared_ptr<Partition>& partition);
+  // The same for a replica whose log could not be opened.
+  void remove_unopened(const TopicPartition& name);
   std::shared_ptr<Partition> open(const controller::TopicImage& topic, std::int32_t number,
                                   const controller::PartitionImage& image,
                                   std::shared_ptr<const TopicRules> rules, bool is_new);

@@ -63,6 +63,12 @@ bool replaces(FileSystem& files, const FoundCopy& successor, const FoundCopy& ol
          new_info->modified_ms >= old_info->modified_ms + kCoarsestTimeMs;
 }
 
+// Zero if the folder does not show it.
+Uuid stored_topic_id(FileSystem& files, const std::string& folder) {
+  const auto text = read_file(files, join_path(folder, kPartitionMetadataName));
+  return text ? parse_partition_metadata(as_text(*text)).value_or(Uuid()) : Uuid();
+}
+
 }  // namespace
 
 LogManager::LogManager(FileSystem& files, const Clock& clock, Random& random, LogManagerConfig config)
@@ -312,18 +318,23 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
   options.recovery_threads = config_.recovery_threads_per_directory;
   if (directory->journal->has(partition))
     drop_cached_pages(files_, join_path(directory->path(), name), options.recovery_point);
-  auto log = open_and_replay(*directory, partition, name, std::move(config), options);
-  if (!log) {
+  auto log = open_and_replay(*directory, partition, name, config, options);
+  if (!log)
     manager_logger.error("Cannot load ", name, " from ", directory->path(), ": ", log.error().to_string());
-    if (!is_future && !is_outdated) table_.add_unloaded(partition, {directory, options});
+  const Uuid topic_id =
+      log ? (*log)->topic_id() : stored_topic_id(files_, join_path(directory->path(), name));
+  const bool is_stray = is_outdated || (plan.is_stray && plan.is_stray(partition, topic_id));
+  if (log && is_stray) {
+    loading.strays.fetch_add(1);
+    const MutexLock creation(creation_);
+    if (set_aside(*directory, **log)) return;
+  }
+  if (!log || is_stray) {
+    if (!is_future && !is_outdated)
+      table_.add_unloaded(partition, {directory, options, is_stray ? config : nullptr});
     // The next stop must not mark unverified logs as clean.
     const MutexLock lock(loading.mutex);
     if (!directory->was_clean) directory->loaded = false;
-    return;
-  }
-  if (is_outdated || (plan.is_stray && plan.is_stray(partition, (*log)->topic_id()))) {
-    loading.strays.fetch_add(1);
-    make_stray(*directory, **log);
     return;
   }
   if (!table_.add({*log, directory}, is_future ? Role::kFuture : Role::kCurrent)) {
@@ -347,8 +358,8 @@ StorageResult<std::shared_ptr<Log>> LogManager::load_again(const TopicPartition&
   if (!log) return log;
   const Uuid known = (*log)->topic_id();
   if (!topic_id.is_zero() && !known.is_zero() && known != topic_id) {
+    if (auto done = set_aside(*found.directory, **log); !done) return std::unexpected(done.error());
     table_.take_unloaded(partition);
-    set_aside(*found.directory, **log, free_name(partition.to_string(), "-stray"));
     return nullptr;
   }
   if (known != topic_id && !topic_id.is_zero())
@@ -358,29 +369,35 @@ StorageResult<std::shared_ptr<Log>> LogManager::load_again(const TopicPartition&
   return log;
 }
 
-void LogManager::make_stray(LogDirectory& directory, Log& log) {
-  std::string name;
-  {
-    const MutexLock creation(creation_);
-    name = free_name(log.partition().to_string(), "-stray");
-  }
-  set_aside(directory, log, name);
+// A stray log is loaded first, so that it gets its records from the journal.
+void LogManager::set_aside_unloaded_strays() {
+  for (const auto& directory : log_dirs_.all())
+    for (const auto& [partition, options] : table_.unloaded_in(*directory)) {
+      const MutexLock creation(creation_);
+      const auto found = table_.entry_of(partition).unloaded;
+      if (!found || !found->stray_config || !directory->is_online()) continue;
+      const auto log =
+          open_and_replay(*directory, partition, partition.to_string(), found->stray_config, options);
+      if (log && set_aside(*directory, **log)) table_.take_unloaded(partition);
+    }
 }
 
 // Takes a replica that is not in the cluster metadata out of service. Its files are kept under another name.
-void LogManager::set_aside(LogDirectory& directory, Log& log, const std::string& name) {
-  manager_logger.warn(log.partition(), " is unknown to the metadata: renamed to ", name);
+StorageResult<void> LogManager::set_aside(LogDirectory& directory, Log& log) {
+  const std::string name = free_name(log.partition().to_string(), "-stray");
   const std::string path = join_path(directory.path(), name);
   auto done = log.close();
   if (done) done = log.rename_directory(path);
   directory.has_unsynced_removals = true;
   if (done) {
+    manager_logger.warn(log.partition(), " is unknown to the metadata: renamed to ", name);
     strays_.add(path);
   } else {
     manager_logger.error("Cannot put ", log.partition(), " aside: ", done.error().to_string());
   }
   log.abandon();
   checkpoints_.forget_cleaner_offset(directory, log.partition());
+  return done;
 }
 
 // --- creation and removal ---
@@ -618,6 +635,7 @@ void LogManager::checkpoint_journals(bool only_large) {
 }
 
 void LogManager::checkpoint_recovery_points() {
+  set_aside_unloaded_strays();
   checkpoint_journals(false);
   checkpoints_.store_recovery_points();
 }

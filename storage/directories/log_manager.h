@@ -177,8 +177,8 @@ class LogManager {
   void checkpoint_journals(bool only_large);
   void take_up_moves(const LoadPlan& plan);
   void drop_future(const TopicPartition& partition) REQUIRES(creation_);
-  void make_stray(LogDirectory& directory, Log& log);
-  void set_aside(LogDirectory& directory, Log& log, const std::string& name);
+  void set_aside_unloaded_strays();
+  StorageResult<void> set_aside(LogDirectory& directory, Log& log) REQUIRES(creation_);
   // Retries to load an unloaded partition. Returns null if its directory belongs to a deleted topic of the
   // same name; the directory is renamed to -stray then.
   StorageResult<std::shared_ptr<Log>> load_again(const TopicPartition& partition, const Uuid& topic_id,

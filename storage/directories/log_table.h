@@ -27,6 +27,8 @@ class LogTable {
   struct Unloaded {
     LogDirectory* directory;
     LogOpenOptions options;
+    // Set if the metadata does not contain the replica. No caller will then ask to load it.
+    std::shared_ptr<const LogConfig> stray_config;
   };
   // All that the table has about a partition at one moment.
   struct Entry {

@@ -368,6 +368,56 @@ TEST(Journal, ACreationThatWaitsForAnUnloadedLogFailsForLackOfSpace) {
   EXPECT_EQ(created.error().code, StorageErrorCode::kNoSpace) << created.error().to_string();
 }
 
+// Returns the size of the first segment in a folder with the suffix -stray, or 0.
+std::size_t stray_bytes(SimulatedFileSystem& files) {
+  for (const std::string& path : files.paths())
+    if (path.ends_with("-stray/00000000000000000000.log")) return files.content(path)->size();
+  return 0;
+}
+
+TEST(Journal, AStrayLogIsPutAsideWholeWhicheverStepFindsNoSpace) {
+  for (std::uint64_t step = 1; step < 80; ++step) {
+    JournaledDisk disk;
+    disk.commit(0, 3);
+    const std::size_t bytes = disk.files.content("/d1/t-0/00000000000000000000.log")->size();
+    disk.logs.reset();
+    disk.files.crash(CrashLoss::kAllUnsynced);
+    disk.plan.config_of = [&](const std::string&) {
+      disk.files.fail_at(disk.files.operations() + step, ENOSPC);
+      return disk.config;
+    };
+    disk.plan.is_stray = [](const TopicPartition&, const Uuid&) { return true; };
+    disk.start();
+    for (int round = 0; round < 2; ++round) disk.logs->checkpoint_recovery_points();
+    if (!disk.logs->log_dirs().offline_paths().empty()) {  // after a failed sync
+      disk.plan.config_of = nullptr;
+      disk.crash();
+    }
+    EXPECT_FALSE(exists(disk.files, "/d1/t-0")) << step;
+    EXPECT_EQ(stray_bytes(disk.files), bytes) << step;
+  }
+}
+
+TEST(Journal, AStrayLogThatFoundNoSpaceIsCompletedAndPutAsideLater) {
+  JournaledDisk disk;
+  disk.commit(0, 3);
+  const std::size_t bytes = disk.files.content("/d1/t-0/00000000000000000000.log")->size();
+  disk.logs.reset();
+  disk.files.crash(CrashLoss::kAllUnsynced);
+  disk.files.set_capacity(0);
+  disk.plan.is_stray = [](const TopicPartition&, const Uuid&) { return true; };
+  disk.start();
+  disk.logs->checkpoint_recovery_points();
+  ASSERT_TRUE(exists(disk.files, "/d1/t-0"));
+
+  disk.files.set_capacity(INT64_MAX);
+  disk.logs->checkpoint_recovery_points();
+  EXPECT_FALSE(exists(disk.files, "/d1/t-0"));
+  EXPECT_TRUE(disk.journals().empty());
+  disk.crash();
+  EXPECT_EQ(stray_bytes(disk.files), bytes);
+}
+
 TEST(Journal, ItDoesNotCountAfterACleanStopOfAnotherProgram) {
   JournaledDisk disk;
   disk.commit(0, 3);

@@ -27,5 +27,29 @@ TEST(PartitionManager, RetriesLogsThatFoundNoSpace) {
   EXPECT_TRUE(partitions.without_space().empty());
 }
 
+TEST(PartitionManager, RemovesALogThatFoundNoSpaceWhenItsReplicaMovesAway) {
+  testing::PartitionWorld world;
+  world.create_topic("t", 1);
+  storage::SimulatedFileSystem files;
+  storage::LogManagerConfig config;
+  config.directories = {"/d"};
+  const storage::LoadPlan plan{std::make_shared<storage::LogConfig>(), {}, {}, {}};
+  storage::LogManager logs(files, world.clock, *world.random, config);
+  ASSERT_TRUE(logs.open_directories("cluster", testing::kBrokerId));
+  ASSERT_TRUE(files.make_directory("/d/t-0"));
+  files.set_capacity(0);
+  ASSERT_TRUE(logs.load(plan));
+  PartitionManager partitions(testing::kBrokerId, logs,
+                              [](const std::string&) { return std::make_shared<const TopicRules>(); });
+  partitions.apply_all(*world.image());
+  ASSERT_EQ(partitions.without_space().size(), 1u);
+
+  files.set_capacity(INT64_MAX);
+  world.move_away("t", 0);
+  partitions.apply_topic(*world.image(), "t");
+  EXPECT_FALSE(storage::exists(files, "/d/t-0"));
+  EXPECT_TRUE(partitions.without_space().empty());
+}
+
 }  // namespace
 }  // namespace barnabas::broker

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "controller/image/image_records.h"
 #include "records/batch_builder.h"
 #include "records/record.h"
 
@@ -84,6 +85,17 @@ void PartitionWorld::delete_topic(const std::string& name) {
   protocol::RemoveTopicRecord removal;
   removal.topic_id = topic_id(name);
   apply({removal});
+  partitions->apply_topic(*image_, name);
+}
+
+void PartitionWorld::move_away(const std::string& name, std::int32_t partition) {
+  protocol::PartitionRecord record =
+      controller::to_record(topic_id(name), partition, *image_->topic(name)->partition(partition));
+  record.replicas = record.isr = {2};
+  record.leader = 2;
+  ++record.leader_epoch;
+  ++record.partition_epoch;
+  apply({record});
   partitions->apply_topic(*image_, name);
 }
 

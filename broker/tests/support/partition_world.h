@@ -24,6 +24,8 @@ class PartitionWorld {
   // Creates the topic in the metadata image and opens its partitions with `topic_rules`.
   void create_topic(const std::string& name, std::int32_t partitions, TopicRules topic_rules = {});
   void delete_topic(const std::string& name);
+  // Leaves the partition to broker 2.
+  void move_away(const std::string& name, std::int32_t partition);
   // Restarts with a clean shutdown or, if `clean` is false, as after kill -9. Invalidates partitions that
   // were found before.
   void restart(bool clean = true);
