@@ -367,8 +367,4 @@ bool is_commit(const records::BatchView& batch) {
   return marker && marker->committed;
 }
 
-bool is_filler(const records::BatchView& batch) {
-  return batch.count() == 0 && !batch.has_producer_id() && batch.max_timestamp() == records::kNoTimestamp;
-}
-
 }  // namespace barnabas::storage

@@ -61,7 +61,6 @@ IoResult<void> set_aside(FileSystem& files, const std::string& directory, File& 
 
 // An empty batch that covers the offsets from `from` to below `to`.
 Buffer filler_batch(std::int64_t from, std::int64_t to, std::int32_t leader_epoch);
-bool is_filler(const records::BatchView& batch);
 // Whether a salvage may have written this batch in place of a lost marker, maybe at another offset.
 // `last_timestamp` is that of the last original batch before it in the segment, 0 if there is none.
 bool may_be_salvaged_marker(const records::BatchView& batch, std::optional<std::int64_t> last_timestamp);

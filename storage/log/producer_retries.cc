@@ -8,6 +8,7 @@
 #include "storage/log/batch_scanner.h"
 #include "storage/log/removed_segments.h"
 #include "storage/log/segment.h"
+#include "storage/log/sound_batches.h"
 
 namespace barnabas::storage {
 namespace {
@@ -64,8 +65,7 @@ IoResult<Stored> find_stored(Log& log, const Damage& damage, const records::Batc
   if (is_own && batch.base_offset() == offset) return Stored::kBatch;
   const auto next = scanner.peek_next().value_or(std::nullopt);
   if (next && next->base_offset < batch.next_offset()) return damaged;
-  const bool stands_in = batch.is_control() || (batch.count() == 0 && !batch.has_producer_id());
-  return stands_in ? IoResult<Stored>(Stored::kStandIn) : damaged;
+  return batch.is_control() || is_filler(batch) ? IoResult<Stored>(Stored::kStandIn) : damaged;
 }
 
 // Fails while a repair may still bring the batch back, or give it up.

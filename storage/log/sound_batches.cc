@@ -158,4 +158,8 @@ IoResult<std::int64_t> SoundBatches::find_sound_batch(std::int64_t position) con
   return range_.end_position;
 }
 
+bool is_filler(const records::BatchView& batch) {
+  return batch.count() == 0 && !batch.has_producer_id() && batch.max_timestamp() == records::kNoTimestamp;
+}
+
 }  // namespace barnabas::storage

@@ -18,6 +18,9 @@ struct FileRange {
   std::int64_t boundary = INT64_MAX;  // if the range reaches this offset, a batch ends directly before it
 };
 
+// Whether this is an empty batch that a salvage has put in place of lost records.
+bool is_filler(const records::BatchView& batch);
+
 // True if the bytes at `position` are a message of magic 0 or 1, not damage that looks like one.
 IoResult<bool> is_message_set(File& file, std::int64_t position, std::int64_t end);
 
