@@ -88,7 +88,8 @@ class Controller final : public MetadataWriter {
   void heartbeat(BrokerHeartbeat beat, Done<ApiResult<HeartbeatReply>> done);
   // The part of a heartbeat that concerns health, for this process.
   void report_vitals(std::int32_t broker, Vitals vitals, Done<ApiResult<HealthVerdict>> done);
-  // While an I/O thread of this process is stuck, some nodes cannot reach this controller, so it resigns.
+  // While an I/O thread of this process is stuck, some nodes cannot reach this controller. So it resigns, and
+  // campaigns last.
   void set_stuck_thread(bool is_stuck);
   // For the broker of this process, which sends no heartbeats. It repeats the report while that applies.
   void report_replicas(std::int32_t broker, ReplicaReport report);

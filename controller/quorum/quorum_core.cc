@@ -57,6 +57,11 @@ void QuorumCore::campaign_after(std::int64_t delay_ms) {
   campaign_ms_ = now_ms_ + delay_ms;
 }
 
+// The delay covers the timeout of followers that have missed a resignation, and their first election.
+std::int64_t QuorumCore::next_campaign_ms() const {
+  return campaign_ms_ + (holds_back_ ? times_.fetch_ms + times_.election_ms : 0);
+}
+
 QuorumActions QuorumCore::start(std::int64_t now_ms) {
   started_ms_ = now_ms_ = now_ms;
   QuorumActions actions;
@@ -99,7 +104,7 @@ QuorumActions QuorumCore::tick(std::int64_t now_ms) {
   if (role_ == Role::kLeader) {
     check_majority(actions);
     announce(actions);
-  } else if (now_ms_ >= campaign_ms_) {
+  } else if (now_ms_ >= next_campaign_ms()) {
     is_following_ = false;
     if (role_ == Role::kCandidate) role_ = Role::kUnattached;
     campaign(Campaign::kPreliminary, actions);
@@ -119,7 +124,7 @@ std::int64_t QuorumCore::next_tick_ms() const {
   if (!is_voter() &&
       !(is_removed && (has_led_last || is_needed_) && !is_new_ && high_watermark_ < log_.offset))
     return kNever;
-  return campaign_ == Campaign::kNone ? campaign_ms_ : std::min(campaign_ms_, ask_again_ms_);
+  return campaign_ == Campaign::kNone ? next_campaign_ms() : std::min(next_campaign_ms(), ask_again_ms_);
 }
 
 // --- elections ---
@@ -350,8 +355,7 @@ QuorumActions QuorumCore::resign() {
   QuorumActions actions;
   if (role_ != Role::kLeader) return actions;
   role_ = Role::kResigned;
-  // The others campaign first, even if they miss the announcement.
-  campaign_after(times_.fetch_ms + times_.election_ms + random_ms(times_.election_ms));
+  campaign_after(times_.election_ms + random_ms(times_.election_ms));
   actions.emplace_back(ChangeLeader{state_.epoch, -1});
   if (voters_.is_only(self_)) return actions;
   AnnounceResignation leaving;

@@ -104,6 +104,8 @@ class QuorumCore {
 
   // The quorum has an arbiter (arbiter.h).
   void use_arbiter() { has_arbiter_ = true; }
+  // While this is set, the node campaigns only after the others have had their turn. It votes as usual.
+  void hold_back(bool holds_back) { holds_back_ = holds_back; }
   // Call once, before all other functions.
   QuorumActions start(std::int64_t now_ms = 0);
   // Begins and repeats elections, and ends a leadership without followers. Call it at the time of
@@ -186,6 +188,7 @@ class QuorumCore {
   void campaign_after(std::int64_t delay_ms);
   bool is_current(const VoteRequest& request) const;
   bool has_won() const;
+  std::int64_t next_campaign_ms() const;
   bool is_arbitrated() const { return has_arbiter_ && voters_.size() == 2 && !is_new_; }
   void outrun(const VoteRequest& rival);
   bool may_skip_preliminary_votes() const;
@@ -204,6 +207,7 @@ class QuorumCore {
   std::vector<std::int32_t> refused_by_;
   std::vector<std::int32_t> replaced_;  // would grant their vote, but have a new directory
   bool has_arbiter_ = false;
+  bool holds_back_ = false;
   std::optional<std::int64_t> ask_arbiter_ms_;  // set from the first campaign until there is a leader
   std::int64_t started_ms_ = 0;
   bool is_needed_ = false;                      // a candidate with a shorter log has asked for its vote

@@ -200,11 +200,25 @@ TEST(QuorumSimulationTest, ALeaderWithAStuckThreadLeavesTheQuorumToOthers) {
   EXPECT_NE(quorum.leaders().front(), first);
 }
 
+TEST(QuorumSimulationTest, AVoterWithAStuckThreadDoesNotSucceedALeaderThatCrashes) {
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    Quorum quorum(seed);
+    quorum.run(2'000);
+    const std::int32_t first = settle(quorum);
+    quorum.stick_thread(first);
+    quorum.run(1'000);
+    quorum.crash(quorum.leaders().at(0));
+    quorum.run(1'000);
+    ASSERT_EQ(quorum.leaders().size(), 1u) << seed;
+    EXPECT_NE(quorum.leaders().front(), first) << seed;
+  }
+}
+
 TEST(QuorumSimulationTest, AQuorumWhoseThreadsAreAllStuckKeepsALeader) {
   Quorum quorum(1);
   settle(quorum);
   for (std::int32_t id = 1; id <= kNodes; ++id) quorum.stick_thread(id);
-  quorum.run(5'000);
+  quorum.run(15'000);
   quorum.create_topic();
   quorum.run(100);
   EXPECT_EQ(quorum.acknowledged(), 2u);

@@ -404,12 +404,14 @@ TEST_F(Election, ALeaderWithoutFollowersResigns) {
   EXPECT_FALSE(core.is_leader());
 }
 
-TEST_F(Election, ALeaderThatResignsWaitsUntilItsFollowersMissIt) {
+TEST_F(Election, ALeaderThatHoldsBackCampaignsAfterItsFollowersHaveMissedIt) {
   core.start();
   win();
+  core.hold_back(true);
   core.tick(1'500);
   ASSERT_TRUE(find<AnnounceResignation>(core.resign()));
-  EXPECT_GT(core.next_tick_ms(), 1'500 + QuorumTimes().fetch_ms);
+  EXPECT_FALSE(find<AskForVotes>(core.tick(1'500 + QuorumTimes().fetch_ms + 500)));
+  EXPECT_TRUE(find<AskForVotes>(core.tick(core.next_tick_ms())));
 }
 
 TEST_F(Election, RecordsAreCommittedByAMajority) {
