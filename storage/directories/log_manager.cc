@@ -330,8 +330,7 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
     if (set_aside(*directory, **log)) return;
   }
   if (!log || is_stray) {
-    if (!is_future && !is_outdated)
-      table_.add_unloaded(partition, {directory, options, is_stray ? config : nullptr});
+    if (!is_future && !is_outdated) table_.add_unloaded(partition, {directory, options, config, is_stray});
     // The next stop must not mark unverified logs as clean.
     const MutexLock lock(loading.mutex);
     if (!directory->was_clean) directory->loaded = false;
@@ -357,9 +356,9 @@ StorageResult<std::shared_ptr<Log>> LogManager::load_again(const TopicPartition&
       open_and_replay(*found.directory, partition, partition.to_string(), std::move(config), found.options);
   if (!log) return log;
   const Uuid known = (*log)->topic_id();
-  if (!topic_id.is_zero() && !known.is_zero() && known != topic_id) {
+  if (found.is_stray || (!topic_id.is_zero() && !known.is_zero() && known != topic_id)) {
     if (auto done = set_aside(*found.directory, **log); !done) return std::unexpected(done.error());
-    table_.take_unloaded(partition);
+    table_.erase_unloaded(partition);
     return nullptr;
   }
   if (known != topic_id && !topic_id.is_zero())
@@ -375,10 +374,12 @@ void LogManager::set_aside_unloaded_strays() {
     for (const auto& [partition, options] : table_.unloaded_in(*directory)) {
       const MutexLock creation(creation_);
       const auto found = table_.entry_of(partition).unloaded;
-      if (!found || !found->stray_config || !directory->is_online()) continue;
-      const auto log =
-          open_and_replay(*directory, partition, partition.to_string(), found->stray_config, options);
-      if (log && set_aside(*directory, **log)) table_.take_unloaded(partition);
+      if (!found || !found->is_stray || !directory->is_online() || directory->is_full) continue;
+      const auto log = open_and_replay(*directory, partition, partition.to_string(), found->config, options);
+      if (!log)
+        manager_logger.error("Cannot put ", partition, " aside: ", log.error().to_string());
+      else if (set_aside(*directory, **log))
+        table_.erase_unloaded(partition);
     }
 }
 
@@ -482,12 +483,17 @@ StorageResult<void> LogManager::remove(const TopicPartition& partition) {
 }
 
 StorageResult<void> LogManager::remove_unloaded(const TopicPartition& partition) {
-  LogDirectory* directory = table_.take_unloaded(partition);
-  if (directory == nullptr) return fail(StorageErrorCode::kNotFound, partition.to_string());
+  const auto found = table_.entry_of(partition).unloaded;
+  if (!found || found->is_stray) return fail(StorageErrorCode::kNotFound, partition.to_string());
+  LogDirectory* directory = found->directory;
   const std::string path = join_path(directory->path(), free_name(partition.to_string(), "-delete"));
   const auto done = files_.rename(join_path(directory->path(), partition.to_string()), path);
+  if (!done) {
+    table_.mark_stray(partition);
+    return std::unexpected(to_storage_error(done.error()));
+  }
+  table_.erase_unloaded(partition);
   checkpoints_.forget_cleaner_offset(*directory, partition);
-  if (!done) return std::unexpected(to_storage_error(done.error()));
   directory->has_unsynced_removals = true;
   deletions_.add_directory(path, clock_.monotonic_ms());
   return {};

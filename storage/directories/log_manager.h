@@ -179,8 +179,8 @@ class LogManager {
   void drop_future(const TopicPartition& partition) REQUIRES(creation_);
   void set_aside_unloaded_strays();
   StorageResult<void> set_aside(LogDirectory& directory, Log& log) REQUIRES(creation_);
-  // Retries to load an unloaded partition. Returns null if its directory belongs to a deleted topic of the
-  // same name; the directory is renamed to -stray then.
+  // Retries to load an unloaded partition. Returns null if its directory is a stray, such as that of a
+  // deleted topic of the same name; the directory is renamed to -stray then.
   StorageResult<std::shared_ptr<Log>> load_again(const TopicPartition& partition, const Uuid& topic_id,
                                                  std::shared_ptr<const LogConfig> config) REQUIRES(creation_);
   StorageResult<void> remove_unloaded(const TopicPartition& partition) REQUIRES(creation_);

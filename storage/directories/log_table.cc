@@ -99,10 +99,14 @@ void LogTable::add_unloaded(const TopicPartition& partition, const Unloaded& unl
   unloaded_.emplace(partition, unloaded);
 }
 
-LogDirectory* LogTable::take_unloaded(const TopicPartition& partition) {
+void LogTable::mark_stray(const TopicPartition& unloaded) {
   const ExclusiveLock lock(mutex_);
-  const auto taken = unloaded_.extract(partition);
-  return taken ? taken.mapped().directory : nullptr;
+  unloaded_.at(unloaded).is_stray = true;
+}
+
+void LogTable::erase_unloaded(const TopicPartition& partition) {
+  const ExclusiveLock lock(mutex_);
+  unloaded_.erase(partition);
 }
 
 void LogTable::replace_unloaded(const Placed& placed) {

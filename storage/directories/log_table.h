@@ -27,8 +27,8 @@ class LogTable {
   struct Unloaded {
     LogDirectory* directory;
     LogOpenOptions options;
-    // Set if the metadata does not contain the replica. No caller will then ask to load it.
-    std::shared_ptr<const LogConfig> stray_config;
+    std::shared_ptr<const LogConfig> config;
+    bool is_stray;  // The metadata does not contain the replica, so it is loaded only to be put aside.
   };
   // All that the table has about a partition at one moment.
   struct Entry {
@@ -54,8 +54,8 @@ class LogTable {
   // The log takes the directory of its future replica. Without a log, that replica becomes the log.
   void complete_move(const TopicPartition& partition);
   void add_unloaded(const TopicPartition& partition, const Unloaded& unloaded);
-  // Returns its directory, or null if the partition is not among the unloaded ones.
-  LogDirectory* take_unloaded(const TopicPartition& partition);
+  void mark_stray(const TopicPartition& unloaded);
+  void erase_unloaded(const TopicPartition& partition);
   void replace_unloaded(const Placed& placed);
 
  private:

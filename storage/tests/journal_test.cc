@@ -388,7 +388,10 @@ TEST(Journal, AStrayLogIsPutAsideWholeWhicheverStepFindsNoSpace) {
     };
     disk.plan.is_stray = [](const TopicPartition&, const Uuid&) { return true; };
     disk.start();
-    for (int round = 0; round < 2; ++round) disk.logs->checkpoint_recovery_points();
+    for (int round = 0; round < 2; ++round) {
+      disk.logs->log_dirs().check_space();
+      disk.logs->checkpoint_recovery_points();
+    }
     if (!disk.logs->log_dirs().offline_paths().empty()) {  // after a failed sync
       disk.plan.config_of = nullptr;
       disk.crash();
@@ -408,9 +411,11 @@ TEST(Journal, AStrayLogThatFoundNoSpaceIsCompletedAndPutAsideLater) {
   disk.plan.is_stray = [](const TopicPartition&, const Uuid&) { return true; };
   disk.start();
   disk.logs->checkpoint_recovery_points();
+  EXPECT_FALSE(disk.logs->remove({"t", 0}));  // This concerns a new topic of that name.
   ASSERT_TRUE(exists(disk.files, "/d1/t-0"));
 
   disk.files.set_capacity(INT64_MAX);
+  disk.logs->log_dirs().check_space();
   disk.logs->checkpoint_recovery_points();
   EXPECT_FALSE(exists(disk.files, "/d1/t-0"));
   EXPECT_TRUE(disk.journals().empty());

@@ -1,4 +1,6 @@
 // Partitions that exist on disk but could not be loaded must keep their checkpoint entries.
+#include <cerrno>
+
 #include "common/logging.h"
 #include "storage/directories/log_manager.h"
 #include "storage/tests/support.h"
@@ -93,6 +95,21 @@ TEST_F(Unloaded, UnloadedLogCanBeRemoved) {
   ASSERT_TRUE(logs->remove(kUnloadedA));
   logs->log_dirs().sync_removals();
   EXPECT_EQ(create(kUnloadedA)->log_end_offset(), 0);
+}
+
+TEST_F(Unloaded, FailedRemovalDoesNotBlockNextReplica) {
+  ASSERT_TRUE(start());
+  ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
+  stop();
+  const Buffer good = *files.content(kSegmentOfA);
+  files.put(kSegmentOfA, old_message_set());
+  ASSERT_TRUE(start());
+  files.put(kSegmentOfA, good);
+  files.fail_at(files.operations() + 1, EACCES);
+  ASSERT_FALSE(logs->remove(kUnloadedA));
+  const auto log = create(kUnloadedA);
+  ASSERT_TRUE(log);
+  EXPECT_EQ(log->log_end_offset(), 0);
 }
 
 TEST_F(Unloaded, LeftoversOfDeletedTopicDoNotBlockNewOne) {
