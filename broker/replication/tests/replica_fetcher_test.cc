@@ -28,7 +28,7 @@ class FollowerSession : public ::testing::Test {
     metadata.set(builder.build(1, 1, 0));
     leader.on(protocol::FetchRequest::kApiKey, [this](client::Received request, network::ResponseSlot slot) {
       const std::lock_guard lock(mutex);
-      held.emplace_back(std::move(request), std::move(slot));
+      if (!has_ended) held.emplace_back(std::move(request), std::move(slot));
     });
     world.syncing.pool = &world.scheduler;
     world.restart();
@@ -44,6 +44,9 @@ class FollowerSession : public ::testing::Test {
     fetcher->stop();
     peers.stop();
     thread.run([] {});
+    const std::lock_guard lock(mutex);
+    has_ended = true;
+    held.clear();
   }
 
   void set_epoch(std::int32_t epoch) {
@@ -85,9 +88,10 @@ class FollowerSession : public ::testing::Test {
   MetadataCache metadata;
   ReplicationQuota quota{world.clock, {}};
   std::atomic<bool> is_aside = false;
-  client::FakeServer leader;
   std::mutex mutex;
+  bool has_ended = false;
   std::deque<std::pair<client::Received, network::ResponseSlot>> held;
+  client::FakeServer leader;  // Its thread uses the members above until it is destroyed.
   client::ClientThread thread;
   Peers peers{thread.threads(), thread.loop(), metadata, {"PLAINTEXT"}, "test", testing::kBrokerId};
   std::shared_ptr<ReplicaFetcher> fetcher = std::make_shared<ReplicaFetcher>(
