@@ -63,12 +63,6 @@ bool replaces(FileSystem& files, const FoundCopy& successor, const FoundCopy& ol
          new_info->modified_ms >= old_info->modified_ms + kCoarsestTimeMs;
 }
 
-// Zero if the folder does not show it.
-Uuid stored_topic_id(FileSystem& files, const std::string& folder) {
-  const auto text = read_file(files, join_path(folder, kPartitionMetadataName));
-  return text ? parse_partition_metadata(as_text(*text)).value_or(Uuid()) : Uuid();
-}
-
 }  // namespace
 
 LogManager::LogManager(FileSystem& files, const Clock& clock, Random& random, LogManagerConfig config)
@@ -321,8 +315,8 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
   auto log = open_and_replay(*directory, partition, name, config, options);
   if (!log)
     manager_logger.error("Cannot load ", name, " from ", directory->path(), ": ", log.error().to_string());
-  const Uuid topic_id =
-      log ? (*log)->topic_id() : stored_topic_id(files_, join_path(directory->path(), name));
+  // Only a load can tell a damaged topic id from that of another topic.
+  const Uuid topic_id = log ? (*log)->topic_id() : Uuid();
   const bool is_stray = is_outdated || (plan.is_stray && plan.is_stray(partition, topic_id));
   if (log && is_stray) {
     loading.strays.fetch_add(1);

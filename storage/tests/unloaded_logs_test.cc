@@ -3,6 +3,7 @@
 
 #include "common/logging.h"
 #include "storage/directories/log_manager.h"
+#include "storage/log/partition_metadata.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {
@@ -110,6 +111,21 @@ TEST_F(Unloaded, FailedRemovalDoesNotBlockNextReplica) {
   const auto log = create(kUnloadedA);
   ASSERT_TRUE(log);
   EXPECT_EQ(log->log_end_offset(), 0);
+}
+
+TEST_F(Unloaded, DamagedTopicIdDoesNotMakeAStray) {
+  ASSERT_TRUE(start());
+  ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
+  stop();
+  files.put("/d1/a-0/partition.metadata", as_bytes(partition_metadata_text(Uuid::reserved(151))));
+  plan.is_stray = [](const TopicPartition&, const Uuid& id) {
+    return !id.is_zero() && id != Uuid::reserved(150);
+  };
+  files.set_capacity(0);
+  ASSERT_TRUE(start());
+  ASSERT_EQ(logs->find(kUnloadedA), nullptr);
+  files.set_capacity(INT64_MAX);
+  EXPECT_EQ(create(kUnloadedA)->log_end_offset(), 3);
 }
 
 TEST_F(Unloaded, LeftoversOfDeletedTopicDoNotBlockNewOne) {
