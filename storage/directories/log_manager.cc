@@ -321,10 +321,14 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
   if (log && is_stray) {
     loading.strays.fetch_add(1);
     const MutexLock creation(creation_);
-    if (set_aside(*directory, **log)) return;
+    const auto done = set_aside(*directory, partition, log->get());
+    if (done) return;
+    manager_logger.error("Cannot put ", name, " aside: ", done.error().to_string());
   }
   if (!log || is_stray) {
-    if (!is_future && !is_outdated) table_.add_unloaded(partition, {directory, options, config, is_stray});
+    const bool is_named = !is_stray && plan.directory_of && plan.directory_of(partition) == directory->id();
+    if (!is_future && !is_outdated)
+      table_.add_unloaded(partition, {directory, options, config, is_stray}, /*replaces=*/is_named);
     // The next stop must not mark unverified logs as clean.
     const MutexLock lock(loading.mutex);
     if (!directory->was_clean) directory->loaded = false;
@@ -346,12 +350,17 @@ StorageResult<std::shared_ptr<Log>> LogManager::load_again(const TopicPartition&
                                                            const Uuid& topic_id,
                                                            std::shared_ptr<const LogConfig> config) {
   const LogTable::Unloaded found = table_.entry_of(partition).unloaded.value();
+  if (found.is_stray) {
+    if (auto done = set_aside_unloaded(partition, found); !done) return std::unexpected(done.error());
+    return nullptr;
+  }
   auto log =
       open_and_replay(*found.directory, partition, partition.to_string(), std::move(config), found.options);
   if (!log) return log;
   const Uuid known = (*log)->topic_id();
-  if (found.is_stray || (!topic_id.is_zero() && !known.is_zero() && known != topic_id)) {
-    if (auto done = set_aside(*found.directory, **log); !done) return std::unexpected(done.error());
+  if (!topic_id.is_zero() && !known.is_zero() && known != topic_id) {
+    if (auto done = set_aside(*found.directory, partition, log->get()); !done)
+      return std::unexpected(done.error());
     table_.erase_unloaded(partition);
     return nullptr;
   }
@@ -362,37 +371,55 @@ StorageResult<std::shared_ptr<Log>> LogManager::load_again(const TopicPartition&
   return log;
 }
 
-// A stray log is loaded first, so that it gets its records from the journal.
 void LogManager::set_aside_unloaded_strays() {
   for (const auto& directory : log_dirs_.all())
     for (const auto& [partition, options] : table_.unloaded_in(*directory)) {
       const MutexLock creation(creation_);
       const auto found = table_.entry_of(partition).unloaded;
       if (!found || !found->is_stray || !directory->is_online() || directory->is_full) continue;
-      const auto log = open_and_replay(*directory, partition, partition.to_string(), found->config, options);
-      if (!log)
-        manager_logger.error("Cannot put ", partition, " aside: ", log.error().to_string());
-      else if (set_aside(*directory, **log))
-        table_.erase_unloaded(partition);
+      if (const auto done = set_aside_unloaded(partition, *found); !done)
+        manager_logger.error("Cannot put ", partition, " aside: ", done.error().to_string());
     }
 }
 
-// Takes a replica that is not in the cluster metadata out of service. Its files are kept under another name.
-StorageResult<void> LogManager::set_aside(LogDirectory& directory, Log& log) {
-  const std::string name = free_name(log.partition().to_string(), "-stray");
-  const std::string path = join_path(directory.path(), name);
-  auto done = log.close();
-  if (done) done = log.rename_directory(path);
-  directory.has_unsynced_removals = true;
-  if (done) {
-    manager_logger.warn(log.partition(), " is unknown to the metadata: renamed to ", name);
-    strays_.add(path);
-  } else {
-    manager_logger.error("Cannot put ", log.partition(), " aside: ", done.error().to_string());
+// The log first gets its records from the journal, unless it cannot be loaded even with free space.
+StorageResult<void> LogManager::set_aside_unloaded(const TopicPartition& partition,
+                                                   const LogTable::Unloaded& stray) {
+  LogDirectory& directory = *stray.directory;
+  std::shared_ptr<Log> log;
+  if (directory.journal->has(partition) &&
+      exists(files_, join_path(directory.path(), partition.to_string()))) {
+    auto opened = open_and_replay(directory, partition, partition.to_string(), stray.config, stray.options);
+    if (!opened && (opened.error().code == StorageErrorCode::kNoSpace || !directory.is_online()))
+      return std::unexpected(opened.error());
+    log = opened.value_or(nullptr);
   }
-  log.abandon();
-  checkpoints_.forget_cleaner_offset(directory, log.partition());
+  auto done = set_aside(directory, partition, log.get());
+  if (done) table_.erase_unloaded(partition);
   return done;
+}
+
+// Takes a replica that is not in the cluster metadata out of service. Its files are kept under another name.
+StorageResult<void> LogManager::set_aside(LogDirectory& directory, const TopicPartition& partition,
+                                          Log* log) {
+  const std::string name = free_name(partition.to_string(), "-stray");
+  const std::string path = join_path(directory.path(), name);
+  StorageResult<void> done;
+  if (log != nullptr) {
+    done = log->close();
+    if (done) done = log->rename_directory(path);
+    log->abandon();
+  } else if (const auto renamed = files_.rename(join_path(directory.path(), partition.to_string()), path);
+             !renamed && !renamed.error().is_not_found()) {
+    done = std::unexpected(to_storage_error(renamed.error()));
+  }
+  directory.has_unsynced_removals = true;
+  checkpoints_.forget_cleaner_offset(directory, partition);
+  // An operator may have deleted the folder.
+  if (!done || !exists(files_, path)) return done;
+  manager_logger.warn(partition, " is unknown to the metadata: renamed to ", name);
+  strays_.add(path);
+  return {};
 }
 
 // --- creation and removal ---

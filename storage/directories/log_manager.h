@@ -178,7 +178,11 @@ class LogManager {
   void take_up_moves(const LoadPlan& plan);
   void drop_future(const TopicPartition& partition) REQUIRES(creation_);
   void set_aside_unloaded_strays();
-  StorageResult<void> set_aside(LogDirectory& directory, Log& log) REQUIRES(creation_);
+  StorageResult<void> set_aside_unloaded(const TopicPartition& partition, const LogTable::Unloaded& stray)
+      REQUIRES(creation_);
+  // `log` is null if the partition's folder is not loaded.
+  StorageResult<void> set_aside(LogDirectory& directory, const TopicPartition& partition, Log* log)
+      REQUIRES(creation_);
   // Retries to load an unloaded partition. Returns null if its directory is a stray, such as that of a
   // deleted topic of the same name; the directory is renamed to -stray then.
   StorageResult<std::shared_ptr<Log>> load_again(const TopicPartition& partition, const Uuid& topic_id,

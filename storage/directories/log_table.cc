@@ -94,8 +94,9 @@ void LogTable::complete_move(const TopicPartition& partition) {
   current->second.directory = copy.directory;
 }
 
-void LogTable::add_unloaded(const TopicPartition& partition, const Unloaded& unloaded) {
+void LogTable::add_unloaded(const TopicPartition& partition, const Unloaded& unloaded, bool replaces) {
   const ExclusiveLock lock(mutex_);
+  if (replaces) unloaded_.erase(partition);
   unloaded_.emplace(partition, unloaded);
 }
 

@@ -28,7 +28,7 @@ class LogTable {
     LogDirectory* directory;
     LogOpenOptions options;
     std::shared_ptr<const LogConfig> config;
-    bool is_stray;  // The metadata does not contain the replica, so it is loaded only to be put aside.
+    bool is_stray;  // The metadata does not contain the replica, so it waits to be put aside.
   };
   // All that the table has about a partition at one moment.
   struct Entry {
@@ -53,7 +53,8 @@ class LogTable {
   std::optional<Placed> take(const TopicPartition& partition, Role role);
   // The log takes the directory of its future replica. Without a log, that replica becomes the log.
   void complete_move(const TopicPartition& partition);
-  void add_unloaded(const TopicPartition& partition, const Unloaded& unloaded);
+  // Only one folder of a partition is kept: the first, unless a later one `replaces` it.
+  void add_unloaded(const TopicPartition& partition, const Unloaded& unloaded, bool replaces);
   void mark_stray(const TopicPartition& unloaded);
   void erase_unloaded(const TopicPartition& partition);
   void replace_unloaded(const Placed& placed);

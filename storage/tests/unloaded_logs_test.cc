@@ -128,6 +128,42 @@ TEST_F(Unloaded, DamagedTopicIdDoesNotMakeAStray) {
   EXPECT_EQ(create(kUnloadedA)->log_end_offset(), 3);
 }
 
+TEST_F(Unloaded, StrayThatCannotBeLoadedDoesNotBlockItsName) {
+  for (const bool is_deleted_by_hand : {false, true}) {
+    ASSERT_TRUE(start());
+    ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
+    stop();
+    files.put(kSegmentOfA, old_message_set());
+    plan.is_stray = [](const TopicPartition&, const Uuid&) { return true; };
+    ASSERT_TRUE(start());
+    if (is_deleted_by_hand) ASSERT_TRUE(remove_tree(files, "/d1/a-0"));
+    const auto log = create(kUnloadedA);
+    ASSERT_TRUE(log);
+    EXPECT_EQ(log->log_end_offset(), 0);
+    EXPECT_EQ(logs->strays().partitions, 1U);
+    plan.is_stray = nullptr;
+    stop();
+  }
+}
+
+TEST_F(Unloaded, OfTwoUnloadedFoldersTheMetadataChooses) {
+  config.directories = {"/d1", "/d2"};
+  ASSERT_TRUE(start());
+  logs->prefer_directory(kUnloadedA, "/d2");
+  ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
+  plan.directory_of = [id = *logs->directory_of(kUnloadedA)](const TopicPartition&) { return id; };
+  stop();
+  const std::string wanted = "/d2/a-0/00000000000000000000.log";
+  const Buffer good = *files.content(wanted);
+  ASSERT_TRUE(files.make_directory("/d1/a-0"));
+  for (const std::string& segment : {kSegmentOfA, wanted}) files.put(segment, old_message_set());
+  ASSERT_TRUE(start());
+  files.put(wanted, good);
+  const auto log = create(kUnloadedA);
+  ASSERT_TRUE(log);
+  EXPECT_EQ(log->log_end_offset(), 3);
+}
+
 TEST_F(Unloaded, LeftoversOfDeletedTopicDoNotBlockNewOne) {
   ASSERT_TRUE(start());
   ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
