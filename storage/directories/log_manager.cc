@@ -351,6 +351,7 @@ StorageResult<std::shared_ptr<Log>> LogManager::load_again(const TopicPartition&
                                                            std::shared_ptr<const LogConfig> config) {
   const LogTable::Unloaded found = table_.entry_of(partition).unloaded.value();
   if (found.is_stray) {
+    if (!found.directory->is_online()) return nullptr;  // The next start finds it again.
     if (auto done = set_aside_unloaded(partition, found); !done) return std::unexpected(done.error());
     return nullptr;
   }
@@ -549,6 +550,9 @@ StorageResult<bool> LogManager::begin_move(const TopicPartition& partition, cons
   if (under_way == target) return true;
   if (under_way != nullptr) drop_future(partition);
   if (current.directory == target) return false;
+  if (entry.unloaded && entry.unloaded->directory == target)
+    return fail(StorageErrorCode::kAlreadyExists,
+                concat(join_path(path, partition.to_string()), " exists but could not be loaded"));
   // The partition could have another copy in a directory that is offline.
   for (const auto& other : log_dirs_.all())
     if (!other->is_online() && other->holds_partitions)

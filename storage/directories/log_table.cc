@@ -96,8 +96,8 @@ void LogTable::complete_move(const TopicPartition& partition) {
 
 void LogTable::add_unloaded(const TopicPartition& partition, const Unloaded& unloaded, bool replaces) {
   const ExclusiveLock lock(mutex_);
-  if (replaces) unloaded_.erase(partition);
-  unloaded_.emplace(partition, unloaded);
+  Unloaded& kept = unloaded_.try_emplace(partition, unloaded).first->second;
+  if (replaces || (kept.is_stray && !unloaded.is_stray)) kept = unloaded;
 }
 
 void LogTable::mark_stray(const TopicPartition& unloaded) {

@@ -53,7 +53,7 @@ class LogTable {
   std::optional<Placed> take(const TopicPartition& partition, Role role);
   // The log takes the directory of its future replica. Without a log, that replica becomes the log.
   void complete_move(const TopicPartition& partition);
-  // Only one folder of a partition is kept: the first, unless a later one `replaces` it.
+  // Only one folder of a partition is kept: the first that is no stray, unless a later one `replaces` it.
   void add_unloaded(const TopicPartition& partition, const Unloaded& unloaded, bool replaces);
   void mark_stray(const TopicPartition& unloaded);
   void erase_unloaded(const TopicPartition& partition);

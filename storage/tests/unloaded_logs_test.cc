@@ -164,6 +164,44 @@ TEST_F(Unloaded, OfTwoUnloadedFoldersTheMetadataChooses) {
   EXPECT_EQ(log->log_end_offset(), 3);
 }
 
+TEST_F(Unloaded, StrayInOfflineDirectoryDoesNotBlockItsName) {
+  config.directories = {"/d1", "/d2"};
+  ASSERT_TRUE(start());
+  logs->prefer_directory(kUnloadedA, "/d1");
+  ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
+  stop();
+  files.put(kSegmentOfA, old_message_set());
+  plan.is_stray = [](const TopicPartition&, const Uuid&) { return true; };
+  ASSERT_TRUE(start());
+  logs->log_dirs().set_offline("/d1", "for the test");
+  const auto log = create(kUnloadedA);
+  ASSERT_TRUE(log);
+  EXPECT_EQ(log->directory(), "/d2/a-0");
+  EXPECT_TRUE(files.content(kSegmentOfA));  // Nothing writes to an offline directory.
+}
+
+TEST_F(Unloaded, NoReplicaMovesOntoAnUnloadedFolder) {
+  config.directories = {"/d1", "/d2"};
+  ASSERT_TRUE(start());
+  logs->prefer_directory(kUnloadedA, "/d2");
+  create(kUnloadedA);
+  stop();
+  ASSERT_TRUE(files.make_directory("/d1/a-0"));
+  files.put(kSegmentOfA, old_message_set());
+  ASSERT_TRUE(start());
+  const auto begun = logs->begin_move(kUnloadedA, "/d1");
+  ASSERT_FALSE(begun);
+  EXPECT_THAT(begun.error().message, ::testing::HasSubstr("/d1/a-0 exists but could not be loaded"));
+}
+
+TEST_F(Unloaded, WantedFolderReplacesAStrayInTheTable) {
+  LogTable table;
+  table.add_unloaded(kUnloadedA, {nullptr, {}, log_config, /*is_stray=*/true}, false);
+  table.add_unloaded(kUnloadedA, {nullptr, {}, log_config, /*is_stray=*/false}, false);
+  table.add_unloaded(kUnloadedA, {nullptr, {}, log_config, /*is_stray=*/true}, false);
+  EXPECT_FALSE(table.entry_of(kUnloadedA).unloaded.value().is_stray);
+}
+
 TEST_F(Unloaded, LeftoversOfDeletedTopicDoNotBlockNewOne) {
   ASSERT_TRUE(start());
   ASSERT_TRUE(append(*create(kUnloadedA), make_batch({.count = 3})));
