@@ -12,7 +12,6 @@ namespace {
 
 const Logger driver_logger("controller.Controller");
 const Logger driver_voters_logger("controller.Voters");
-constexpr std::string_view kDiskIsFull = "The disk that holds the metadata log is full.";
 constexpr std::string_view kOtherAddresses =
     "The metadata log has another address for this controller, and none that its settings name. The node has "
     "moved or is a copy, so it connects only to the controllers in its settings. If it finds no leader, list "
@@ -145,7 +144,7 @@ MetadataResult<void> QuorumDriver::append_leader_change(const AppendLeaderChange
 ApiError QuorumDriver::unwritable() const {
   if (failed()) return {ErrorCode::kKafkaStorageError, "The metadata log cannot be written."};
   if (!leads()) return ApiError(ErrorCode::kNotController);
-  if (has_failed_flush_) return {ErrorCode::kKafkaStorageError, std::string(kDiskIsFull)};
+  if (has_failed_flush_) return {ErrorCode::kKafkaStorageError, shortage_};
   return {};
 }
 
@@ -298,14 +297,17 @@ void QuorumDriver::note_resignation(const LeaderNotice& leader, const std::vecto
 
 // Logs once per full disk, not per rejected request.
 ApiError QuorumDriver::refuse_for_space(const std::string& why) {
-  if (!std::exchange(is_full_, true)) {
+  if (shortage_.empty())
     driver_logger.error("Metadata log disk is full; rejecting changes until space is freed: ", why);
-  }
-  return {ErrorCode::kKafkaStorageError, std::string(kDiskIsFull)};
+  // Clients get the system's error, which ends the text, but no path. It may also be a lack of descriptors.
+  const std::size_t colon = why.rfind(": ");
+  shortage_ = concat("The metadata log cannot be written for now: ",
+                     colon == std::string::npos ? why : why.substr(colon + 2), ".");
+  return {ErrorCode::kKafkaStorageError, shortage_};
 }
 
 void QuorumDriver::note_space() {
-  if (std::exchange(is_full_, false))
+  if (!std::exchange(shortage_, {}).empty())
     driver_logger.info("Metadata log disk has free space again; accepting changes");
 }
 

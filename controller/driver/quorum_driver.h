@@ -145,7 +145,7 @@ class QuorumDriver {
   bool has_caught_up_ = false;
   bool has_taken_over_ = false;    // after its election
   bool must_name_voters_ = false;  // in the first batch of the next epoch that this node leads
-  bool is_full_ = false;           // the last append or flush found no space
+  std::string shortage_;           // the refusal, if the last append or flush found no space
   bool has_failed_flush_ = false;  // for lack of space; nothing is appended until it succeeds
   bool needs_flush_ = false;
   std::int64_t unflushed_bytes_ = 0;

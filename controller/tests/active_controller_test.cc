@@ -494,10 +494,27 @@ TEST(ActiveControllerTest, ASyncThatLacksSpaceIsRepeatedWithoutARestart) {
     ++refusals;
     EXPECT_EQ(node.image().offset(), shown);
     ASSERT_FALSE(node.active->quorum().failed());
-    EXPECT_FALSE(node.active->append({protocol::NoOpRecord()}).ok()) << "refused changes must not pile up";
+    // Refused changes must not pile up.
+    EXPECT_EQ(node.active->append({protocol::NoOpRecord()}).message,
+              "The metadata log cannot be written for now: Too many open files.");
     node.active->housekeep();
     EXPECT_EQ(node.image().offset(), shown + 1);
     EXPECT_TRUE(node.create_topic("later").ok());
+  }
+  EXPECT_GT(refusals, 0);
+}
+
+TEST(ActiveControllerTest, AStartThatLacksSpaceNamesTheCause) {
+  int refusals = 0;
+  for (std::uint64_t operation = 1; operation < 60; ++operation) {
+    SimulatedFileSystem files;
+    Node node(files);
+    ASSERT_TRUE(node.format());
+    files.fail_at(files.operations() + operation, ENOSPC);
+    const auto started = node.start();
+    if (started || node.active->quorum().failed()) continue;  // A failed sync logs its own cause.
+    ++refusals;
+    EXPECT_TRUE(started.error().message.contains("No space left on device")) << started.error().message;
   }
   EXPECT_GT(refusals, 0);
 }
