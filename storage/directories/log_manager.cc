@@ -550,9 +550,11 @@ StorageResult<bool> LogManager::begin_move(const TopicPartition& partition, cons
   if (under_way == target) return true;
   if (under_way != nullptr) drop_future(partition);
   if (current.directory == target) return false;
-  if (entry.unloaded && entry.unloaded->directory == target)
-    return fail(StorageErrorCode::kAlreadyExists,
-                concat(join_path(path, partition.to_string()), " exists but could not be loaded"));
+  if (entry.unloaded && entry.unloaded->directory == target) {
+    if (const std::string folder = join_path(path, partition.to_string()); exists(files_, folder))
+      return fail(StorageErrorCode::kAlreadyExists, concat(folder, " exists but could not be loaded"));
+    table_.erase_unloaded(partition);  // An operator has deleted it.
+  }
   // The partition could have another copy in a directory that is offline.
   for (const auto& other : log_dirs_.all())
     if (!other->is_online() && other->holds_partitions)

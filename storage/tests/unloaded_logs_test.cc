@@ -192,6 +192,8 @@ TEST_F(Unloaded, NoReplicaMovesOntoAnUnloadedFolder) {
   const auto begun = logs->begin_move(kUnloadedA, "/d1");
   ASSERT_FALSE(begun);
   EXPECT_THAT(begun.error().message, ::testing::HasSubstr("/d1/a-0 exists but could not be loaded"));
+  ASSERT_TRUE(remove_tree(files, "/d1/a-0"));
+  EXPECT_TRUE(logs->begin_move(kUnloadedA, "/d1"));
 }
 
 TEST_F(Unloaded, WantedFolderReplacesAStrayInTheTable) {
