@@ -526,7 +526,7 @@ struct Log::ReadPlan {
   RecentBatches::Link newest = {};  // if `last`
   bool is_damaged = false;          // The segment has known damage, which `bound` leaves out.
   bool is_remote = false;
-  std::uint64_t truncations = 0;  // if `is_remote`
+  std::uint64_t truncations = 0;
 
   bool lost_a_segment() const {
     const auto is_deleted = [](const SegmentPtr& one) { return one->files().are_deleted(); };
@@ -555,14 +555,14 @@ StorageResult<Log::ReadPlan> Log::plan_read(std::int64_t offset, ReadBound bound
                   concat("offset ", offset, " of ", partition(), " is damaged here"));
     plan.bound = std::min(plan.bound, damage->from);
   }
-  if (offset >= plan.bound) return plan;
+  if (offset >= plan.bound || (bound == ReadBound::kLastStable && segment_list_.is_being_cut())) return plan;
+  plan.truncations = segment_list_.truncations();
   if (offset < local_start_offset()) {
     if (bound == ReadBound::kLogEnd || environment().remote == nullptr)
       return fail(
           bound == ReadBound::kLogEnd ? StorageErrorCode::kOnlyRemote : StorageErrorCode::kOffsetOutOfRange,
           concat("offset ", offset, " of ", partition(), " is only in the object store"));
     plan.is_remote = true;
-    plan.truncations = segment_list_.truncations();
     return plan;
   }
   const auto above = std::upper_bound(
@@ -595,11 +595,26 @@ StorageResult<ReadResult> Log::read(std::int64_t offset, std::int64_t max_bytes,
     const std::uint32_t renames = folder_.renames();
     auto plan = plan_read(from, bound);
     if (!plan) return std::unexpected(plan.error());
+    // A truncation may have removed an abort marker of these records.
+    const auto may_lack_aborts = [&] {
+      if (bound != ReadBound::kLastStable) return false;
+      const MutexLock state(locks_.state());
+      return plan->truncations != segment_list_.truncations();
+    };
+    const auto discard = [&] {
+      result.records = {};
+      result.aborted.clear();
+      result.next_offset = from;
+    };
     if (plan->is_remote) {
       const RemoteRead wanted{
           from, plan->bound, max_bytes, min_one_batch, bound == ReadBound::kLastStable, plan->truncations};
       if (auto done = environment().remote->read(*this, wanted, result); !done)
         return std::unexpected(done.error());
+      if (may_lack_aborts()) {
+        discard();
+        continue;
+      }
       if (!result.records.empty() || result.next_offset <= from) return result;
       from = result.next_offset;  // after a gap that a compaction has left
       continue;
@@ -611,12 +626,10 @@ StorageResult<ReadResult> Log::read(std::int64_t offset, std::int64_t max_bytes,
     const bool lacks_file = !done && done.error().is_not_found();
     std::optional<bool> has_moved = lacks_file && plan->lost_a_segment();
     if (lacks_file && !*has_moved) has_moved = folder_.try_moved_since(renames, waiting);
-    if (has_moved != false) {
+    if (has_moved != false || may_lack_aborts()) {
       // If retention deleted the segment, the next plan reports it. If a compaction replaced it, another
       // segment has the remaining records.
-      result.records = {};
-      result.aborted.clear();
-      result.next_offset = from;
+      discard();
       if (!has_moved) return result;
       continue;
     }
@@ -789,7 +802,11 @@ StorageResult<void> Log::truncate_locked(std::int64_t offset) {
   if (tiering_.has_remote_part() && offset < local_start_offset())
     return restart_at(std::min(offset, log_start_offset()));
   if (segments.empty() || offset < segments.front()->base_offset()) return restart_at(offset);
-  if (auto done = truncate_segments(offset); !done) return done;
+  segment_list_.set_being_cut(true);
+  auto cut = truncate_segments(offset);
+  segment_list_.set_being_cut(false);
+  folder_.report_change();
+  if (!cut) return cut;
   // For Apache Kafka, whose recovery keeps the epochs in the file.
   if (auto done = leader_epochs_.write(true); !done && done.error().code != StorageErrorCode::kNoSpace)
     return done;
@@ -830,7 +847,6 @@ StorageResult<void> Log::truncate_segments(std::int64_t offset) {
     producers_.state().on_high_watermark(high_watermark());
     update_stable_offset();
   }
-  folder_.report_change();
   if (cut->damage) suspect(*cut->damage);
   // After a power loss, the removed records must not return beside those that follow.
   if (auto done = folder_.sync_metadata_locked(); !done) return done;

@@ -54,6 +54,12 @@ void SegmentList::note_truncation(std::optional<std::int64_t> offset) {
   if (offset) lowest_truncation_ = std::min(lowest_truncation_.value_or(*offset), *offset);
 }
 
+void SegmentList::set_being_cut(bool is_being_cut) {
+  const MutexLock state(locks_.state());
+  is_being_cut_ = is_being_cut;
+  ++truncations_;
+}
+
 std::optional<std::int64_t> SegmentList::take_lowest_truncation() {
   const MutexLock state(locks_.state());
   return std::exchange(lowest_truncation_, std::nullopt);

@@ -54,6 +54,10 @@ class SegmentList {
   // Invalidates all views and positions. `offset` is that of the first changed record, if there is one.
   void note_truncation(std::optional<std::int64_t> offset) REQUIRES(log_state);
   std::uint64_t truncations() const REQUIRES(log_state) { return truncations_; }
+  // While segments are cut, their abort entries go before the last stable offset falls. Also counts as a
+  // truncation.
+  void set_being_cut(bool is_being_cut) EXCLUDES(log_state);
+  bool is_being_cut() const REQUIRES(log_state) { return is_being_cut_; }
   // Returns the lowest offset that the log was truncated to since the last call. Records from there on are
   // dirty.
   std::optional<std::int64_t> take_lowest_truncation();
@@ -85,6 +89,7 @@ class SegmentList {
   std::atomic<std::int64_t> size_bytes_{0};
   bool touched_ GUARDED_BY(log_writer) = false;
   std::uint64_t truncations_ GUARDED_BY(log_state) = 0;
+  bool is_being_cut_ GUARDED_BY(log_state) = false;
   std::optional<std::int64_t> lowest_truncation_ GUARDED_BY(log_state);
   mutable std::array<PositionHint, 4> hints_ GUARDED_BY(log_state);
   mutable std::size_t next_hint_ GUARDED_BY(log_state) = 0;

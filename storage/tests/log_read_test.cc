@@ -132,6 +132,50 @@ TEST_F(LogRead, AbortsAreFoundInLaterSegments) {
   EXPECT_EQ(offset_of_max_timestamp(*log).value()->offset, 0);
 }
 
+// A follower's truncation removes an abort marker, so that its transaction is open again.
+class ReadAndTruncation : public ::testing::TestWithParam<bool /*marker has its own segment*/> {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(append(*log, data_batch(1, 0, 0, 1, true)));
+    ASSERT_TRUE(append(*log, data_batch(3, 0, 0)));
+    ASSERT_TRUE(append(*log, data_batch(3, 0, 1)));
+    ASSERT_TRUE(!GetParam() || log->roll());
+    ASSERT_TRUE(append(*log, marker_batch(1, 0, false), {.origin = AppendOrigin::kCoordinator}));
+  }
+  void expect_hidden() const {
+    const auto read = log->read(0, 1, true, ReadBound::kLastStable);
+    ASSERT_TRUE(read) << read.error().to_string();
+    EXPECT_TRUE(read->records.empty() || !read->aborted.empty());
+  }
+
+  SimulatedFileSystem files;
+  LogHarness harness{files};
+  std::shared_ptr<Log> log = harness.open().value();
+};
+
+TEST_P(ReadAndTruncation, AReadDuringTheTruncationShowsNoAbortedRecord) {
+  int reads = 0;
+  std::function<void()> read = [&] {
+    ++reads;
+    expect_hidden();
+    files.before_next_read_of(".log", read);
+  };
+  files.before_next_read_of(".log", read);
+  ASSERT_TRUE(log->truncate_to(2));
+  files.before_next_read_of(".log", nullptr);
+  EXPECT_GT(reads, 0);
+  ASSERT_TRUE(append(*log, marker_batch(1, 0, false), {.origin = AppendOrigin::kCoordinator}));
+  EXPECT_EQ(log->read(0, 1, true, ReadBound::kLastStable)->aborted.size(), 1u);
+}
+
+TEST_P(ReadAndTruncation, ATruncationDuringTheReadShowsNoAbortedRecord) {
+  files.before_next_read_of(".log", [&] { EXPECT_TRUE(log->truncate_to(2)); });
+  expect_hidden();
+  EXPECT_EQ(log->log_end_offset(), 2);
+}
+
+INSTANTIATE_TEST_SUITE_P(Marker, ReadAndTruncation, ::testing::Bool());
+
 TEST_F(LogRead, FindsTimestampsLikeLinearSearch) {
   harness.config->segment_bytes = 2000;
   const auto random = seeded_random(7);
