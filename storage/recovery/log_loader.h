@@ -57,6 +57,7 @@ class LogLoader {
   StorageResult<void> read_inventory();
   StorageResult<void> restore_missing_segments();
   StorageResult<void> restore_segment(std::int64_t base_offset);
+  bool only_index_shows_records(std::int64_t base_offset) const;
   StorageResult<void> restore_topic_id(Uuid& found);
   bool has_sound_aborts(const Segment& segment) const;
   StorageResult<void> check_rebuilt_aborts();

@@ -37,7 +37,7 @@ IoResult<bool> may_continue(FileSystem& files, const std::string& directory, con
 
 bool StoredSegment::is_resized() const {
   const Inventory::Listed* listed = this->listed();
-  return listed != nullptr && listed->bytes >= 0 && listed->bytes != bytes;
+  return is_emptied || (listed != nullptr && listed->bytes >= 0 && listed->bytes != bytes);
 }
 
 std::optional<std::uint32_t> StoredSegment::offsets_sum() const {

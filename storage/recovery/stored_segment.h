@@ -18,6 +18,7 @@ struct StoredSegment {
   const Inventory* inventory = nullptr;   // null if the log has none
   // Records below this offset cannot have been lost in a crash. INT64_MAX after a clean stop.
   std::int64_t synced_offset = INT64_MAX;
+  bool is_emptied = false;  // The file is empty, but its index shows that it had records.
 
   const Inventory::Listed* listed() const { return inventory ? inventory->find(base_offset) : nullptr; }
   bool is_resized() const;

@@ -471,7 +471,7 @@ TEST_F(LogRecovery, MessageSetsOfOldFormatsAreRefused) {
 TEST_F(LogRecovery, GapAfterTheRecoveryPointEndsTheLogUnlessCompactionMadeIt) {
   fill();
   hand_over();
-  files.put(path(4, ".log"), {});
+  for (const char* suffix : {".log", ".timeindex"}) files.put(path(4, suffix), {});  // as a compaction does
   ASSERT_TRUE(open(kClean));
   EXPECT_EQ(all_offsets(*log), (std::vector<std::int64_t>{0, 1, 2, 3, 8, 9, 10, 11, 12}));
   EXPECT_EQ(log->read(5, 1, true, ReadBound::kLogEnd)->next_offset, 10);

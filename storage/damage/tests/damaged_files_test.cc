@@ -82,6 +82,26 @@ TEST_P(DamagedFiles, ASegmentIsRemovedWithAllItsFiles) {
   }
 }
 
+TEST_P(DamagedFiles, WithoutAnInventoryTheIndexesShowALostSegment) {
+  const std::vector<std::string> segments = paths_with(DamagedLog(GetParam()), ".log");
+  for (const std::string& segment : {segments[1], segments[2]})
+    for (const auto& content : {std::optional<Buffer>(), std::optional(Buffer())}) {
+      SCOPED_TRACE(concat(segment, content ? " is empty" : " is missing"));
+      DamagedLog world(GetParam());
+      ASSERT_TRUE(world.files.remove_file(paths_with(world, kInventoryName).at(0)));
+      if (content)
+        world.files.put(segment, *content);
+      else
+        ASSERT_TRUE(world.files.remove_file(segment));
+      ASSERT_TRUE(world.open());
+      ASSERT_TRUE(world.log->is_damaged());
+      EXPECT_EQ(world.log->damage()->from, offset_of_name(segment.substr(segment.rfind('/') + 1)));
+      ASSERT_EQ(LogRepair(*world.log).give_up(), true);
+      EXPECT_TRUE(std::ranges::includes(world.committed, committed_offsets(*world.log)));
+      EXPECT_EQ(world.log->log_end_offset(), world.end_offset);
+    }
+}
+
 TEST_P(DamagedFiles, ZerosAfterAClosedSegmentLoseNoOffset) {
   DamagedLog world(GetParam());
   const std::string path = paths_with(world, ".log")[1];
