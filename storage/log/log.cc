@@ -840,7 +840,9 @@ StorageResult<void> Log::truncate_segments(std::int64_t offset) {
     offsets_.truncate(offset, records_end);
     leader_epochs_.truncate_from_end(offset);
   }
-  if (auto done = reload_producers(*this, offset); !done) return done;
+  // Without its producers, the log would take open transactions for committed ones.
+  if (auto done = reload_producers(*this, offset); !done)
+    return is_offline() ? done : folder_.fatal_failure({EIO, done.error().message});
   {
     const MutexLock state(locks_.state());
     // The replay has marked every ended transaction as unreplicated.

@@ -1,3 +1,4 @@
+#include <cerrno>
 #include <thread>
 
 #include "records/record.h"
@@ -172,6 +173,22 @@ TEST_P(ReadAndTruncation, ATruncationDuringTheReadShowsNoAbortedRecord) {
   files.before_next_read_of(".log", [&] { EXPECT_TRUE(log->truncate_to(2)); });
   expect_hidden();
   EXPECT_EQ(log->log_end_offset(), 2);
+}
+
+TEST(FailedTruncation, LeavesNoLogInServiceThatHasForgottenATransaction) {
+  for (std::uint64_t step = 1; step < 30; ++step) {
+    SimulatedFileSystem files;
+    LogHarness harness{files};
+    const auto log = harness.open().value();
+    ASSERT_TRUE(append(*log, data_batch(1, 0, 0, 1, true)));
+    ASSERT_TRUE(append(*log, data_batch(3, 0, 0)));
+    ASSERT_TRUE(log->roll());
+    ASSERT_TRUE(append(*log, marker_batch(1, 0, false), {.origin = AppendOrigin::kCoordinator}));
+    files.fail_at(files.operations() + step, EMFILE);
+    (void)log->truncate_to(1);
+    const auto read = log->read(0, 1, true, ReadBound::kLastStable);
+    EXPECT_TRUE(!read || read->records.empty() || !read->aborted.empty()) << step;
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Marker, ReadAndTruncation, ::testing::Bool());
