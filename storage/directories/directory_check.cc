@@ -164,6 +164,9 @@ class LogExamination {
         segments.insert(*base);
     if (inventory_)
       for (const Inventory::Listed& listed : inventory_->segments) segments.insert(listed.base_offset);
+    unlisted_losses_ =
+        find_unlisted_losses(files_, path_, {names_.begin(), names_.end()}, inventory_, synced_);
+    segments.insert(unlisted_losses_.begin(), unlisted_losses_.end());
     const std::int64_t start = known_.log_start_offset;
     result_.start_offset = segments.empty() ? start : std::max(start, *segments.begin());
     result_.end_offset = result_.start_offset;
@@ -215,7 +218,8 @@ class LogExamination {
   // `next`: the base offset of the following segment.
   void check_one_segment(std::int64_t base, std::optional<std::int64_t> next) {
     const std::string name = file_name(base, ".log");
-    StoredSegment stored{base, 0, next, inventory_ ? &*inventory_ : nullptr, synced_};
+    StoredSegment stored{
+        base, 0, next, inventory_ ? &*inventory_ : nullptr, synced_, unlisted_losses_.contains(base)};
     const std::int64_t reached = stored.reached_offset();
     result_.end_offset = std::max(result_.end_offset, reached);
     if (!names_.contains(name)) return add_records({base, reached, concat(name, " is missing")});
@@ -327,6 +331,7 @@ class LogExamination {
   const std::string& path_;
   LogOpenOptions known_;
   std::set<std::string, std::less<>> names_;
+  std::set<std::int64_t> unlisted_losses_;
   std::optional<Inventory> inventory_;               // without the segments that are still .swap files
   std::map<std::int64_t, std::int64_t> swap_bytes_;  // their listed sizes, by base offset
   LeaderEpochCache epochs_;                          // empty unless the inventory confirms them

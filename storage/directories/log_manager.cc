@@ -551,7 +551,8 @@ StorageResult<bool> LogManager::begin_move(const TopicPartition& partition, cons
   if (under_way != nullptr) drop_future(partition);
   if (current.directory == target) return false;
   if (entry.unloaded && entry.unloaded->directory == target) {
-    if (const std::string folder = join_path(path, partition.to_string()); exists(files_, folder))
+    const std::string folder = join_path(path, partition.to_string());
+    if (const auto info = files_.info(folder); info || !info.error().is_not_found())
       return fail(StorageErrorCode::kAlreadyExists, concat(folder, " exists but could not be loaded"));
     table_.erase_unloaded(partition);  // An operator has deleted it.
   }

@@ -463,6 +463,7 @@ StorageResult<void> LogLoader::read_inventory() {
   }
   if (inventory_) log_.health().set_damage(inventory_->damage);
   synced_ = apply_inventory(options_, inventory_);
+  unlisted_losses_ = find_unlisted_losses(log_.files(), directory_, listing_.names(), inventory_, synced_);
   return {};
 }
 
@@ -470,20 +471,11 @@ StorageResult<void> LogLoader::read_inventory() {
 StorageResult<void> LogLoader::restore_missing_segments() {
   for (const Inventory::Listed& listed : inventory_ ? inventory_->segments : std::vector<Inventory::Listed>())
     if (auto done = restore_segment(listed.base_offset); !done) return done;
+  for (const std::int64_t base : unlisted_losses_)
+    if (auto done = restore_segment(base); !done) return done;
+  // The log start rises only after the inventory has, so segments that it did not list yet are missed, too.
   const auto is_segment = [](const std::string& name) { return offset_of_file(name, ".log").has_value(); };
   const auto first = std::ranges::find_if(listing_.names(), is_segment);
-  // Only at the two ends can an interrupted deletion or truncation leave indexes without their segment.
-  std::vector<std::int64_t> orphans;
-  for (const std::string& name : std::vector(first, listing_.names().end())) {
-    if (const auto base = offset_of_file(name, ".timeindex");
-        base && !listing_.names().contains(file_name(*base, kLogSuffix)) && only_index_shows_records(*base))
-      orphans.push_back(*base);
-    if (!is_segment(name)) continue;
-    for (const std::int64_t base : std::exchange(orphans, {}))
-      if (offset_of_name(name) <= synced_)
-        if (auto done = restore_segment(base); !done) return done;
-  }
-  // The log start rises only after the inventory has, so segments that it did not list yet are missed, too.
   const std::int64_t start = options_.log_start_offset;
   if (!knows_start_ || remote_start() || options_.is_always_synced || first == listing_.names().end() ||
       offset_of_name(*first) <= start)
@@ -496,14 +488,6 @@ StorageResult<void> LogLoader::restore_missing_segments() {
   log_.health().note_damage(found);
   if (auto done = store_damage(); !done) return done;
   return restore_segment(start);
-}
-
-// Without an inventory, a gap may be the work of a compaction under an earlier policy. But that leaves no
-// index.
-bool LogLoader::only_index_shows_records(std::int64_t base_offset) const {
-  if ((inventory_ && !inventory_->has_only_damage()) || log_.config()->cleanup_compact) return false;
-  const auto index = log_.files().info(listing_.path_of(file_name(base_offset, ".timeindex")));
-  return index && index->size > 0;
 }
 
 StorageResult<void> LogLoader::restore_segment(std::int64_t base_offset) {
@@ -555,8 +539,7 @@ StorageResult<void> LogLoader::find_damage(std::size_t first_recovered) {
         segment->base_offset(), segment->size(), {}, inventory_ ? &*inventory_ : nullptr, synced_};
     if (i + 1 < view.segments.size()) stored.next_base = view.segments[i + 1]->base_offset();
     if (std::max(stored.base_offset, options_.log_start_offset) >= synced_) break;
-    stored.is_emptied = stored.bytes == 0 && i >= empty_front_ && stored.next_base &&
-                        *stored.next_base <= synced_ && only_index_shows_records(stored.base_offset);
+    stored.is_emptied = i >= empty_front_ && unlisted_losses_.contains(stored.base_offset);
     const Inventory::Listed* listed = stored.listed();
     const bool lacks_size = listed != nullptr && listed->bytes < 0 && stored.next_base == synced_;
     if (i < first_recovered && !stored.is_resized() && !lacks_size) continue;

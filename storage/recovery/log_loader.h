@@ -57,7 +57,6 @@ class LogLoader {
   StorageResult<void> read_inventory();
   StorageResult<void> restore_missing_segments();
   StorageResult<void> restore_segment(std::int64_t base_offset);
-  bool only_index_shows_records(std::int64_t base_offset) const;
   StorageResult<void> restore_topic_id(Uuid& found);
   bool has_sound_aborts(const Segment& segment) const;
   StorageResult<void> check_rebuilt_aborts();
@@ -74,6 +73,7 @@ class LogLoader {
   const bool has_clean_mark_ = options_.clean;
   std::int64_t end_offset_ = 0;
   std::optional<Inventory> inventory_;
+  std::set<std::int64_t> unlisted_losses_;
   std::int64_t synced_ = INT64_MAX;  // records below it cannot have been lost in a crash
   bool may_have_truncated_ = false;  // a salvaged segment had unsynced records
   bool syncs_gaps_ = false;          // the log was written by a program that lists its gaps in the inventory

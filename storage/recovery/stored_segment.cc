@@ -33,6 +33,19 @@ IoResult<bool> may_continue(FileSystem& files, const std::string& directory, con
   return false;
 }
 
+// False if that is not known.
+bool ends_by(FileSystem& files, const std::string& path, std::int64_t offset) {
+  const auto file = files.open(path, OpenMode::kRead);
+  const auto size = file ? (*file)->size() : std::unexpected(file.error());
+  if (!size) return false;
+  BatchScanner scanner(**file, 0, *size, BatchScanner::Depth::kHeaders);
+  for (auto outcome = scanner.next(); outcome; outcome = scanner.next()) {
+    if (*outcome != ScanOutcome::kBatch) return true;
+    if (scanner.batch().next_offset() > offset) return false;
+  }
+  return false;
+}
+
 }  // namespace
 
 bool StoredSegment::is_resized() const {
@@ -87,6 +100,32 @@ IoResult<SegmentFindings> StoredSegment::check(File& file, const LeaderEpochCach
     damage = Damage{base_offset, base_offset, concat(name, " has another size than it had")};
   keep_inside(*damage, std::max(reached - 1, base_offset));
   return findings;
+}
+
+std::set<std::int64_t> find_unlisted_losses(FileSystem& files, const std::string& directory,
+                                            const std::set<std::string>& names,
+                                            const std::optional<Inventory>& inventory,
+                                            std::int64_t synced_offset) {
+  // An interrupted compaction can leave indexes without their segment. A deletion does so only at the ends.
+  const auto is_swap = [](const std::string& name) { return name.ends_with(".swap"); };
+  if ((inventory && !inventory->has_only_damage()) || std::ranges::any_of(names, is_swap)) return {};
+  const auto has_bytes = [&](const std::string& name) {
+    return names.contains(name) && files.info(join_path(directory, name)).value_or(FileInfo()).size > 0;
+  };
+  std::set<std::int64_t> lost, suspects;
+  std::string before;  // the last segment with records
+  for (const std::string& name : names) {
+    if (const auto base = offset_of_file(name, ".log")) {
+      if (*base > synced_offset) break;
+      lost.merge(suspects);
+      if (has_bytes(name)) before = name;
+    } else if (const auto indexed = offset_of_file(name, ".timeindex");
+               indexed && !before.empty() && offset_of_name(before) != indexed && has_bytes(name) &&
+               ends_by(files, join_path(directory, before), *indexed)) {
+      suspects.insert(*indexed);
+    }
+  }
+  return lost;
 }
 
 IoResult<SwapFindings> examine_swap(File& file, std::int64_t base_offset, std::int64_t limit,

@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
+#include <string>
 
 #include "storage/damage/segment_check.h"
 #include "storage/log/inventory.h"
@@ -18,7 +20,7 @@ struct StoredSegment {
   const Inventory* inventory = nullptr;   // null if the log has none
   // Records below this offset cannot have been lost in a crash. INT64_MAX after a clean stop.
   std::int64_t synced_offset = INT64_MAX;
-  bool is_emptied = false;  // The file is empty, but its index shows that it had records.
+  bool is_emptied = false;  // see find_unlisted_losses
 
   const Inventory::Listed* listed() const { return inventory ? inventory->find(base_offset) : nullptr; }
   bool is_resized() const;
@@ -32,6 +34,14 @@ struct StoredSegment {
   // Finds the damage below the synced offset. What is wrong above it is the usual result of a crash.
   IoResult<SegmentFindings> check(File& file, const LeaderEpochCache& epochs) const;
 };
+
+// For a log without an inventory: the base offsets of synced segments between two others that are missing or
+// empty, although their time index shows records. `names` are those of the folder's files. A gap alone shows
+// nothing, because a compaction may have made it, also under an earlier policy.
+std::set<std::int64_t> find_unlisted_losses(FileSystem& files, const std::string& directory,
+                                            const std::set<std::string>& names,
+                                            const std::optional<Inventory>& inventory,
+                                            std::int64_t synced_offset);
 
 // What a start learns from the result of an interrupted compaction.
 struct SwapFindings {

@@ -143,6 +143,15 @@ TEST_F(DirectoryCheck, FindsMissingAndShortSegments) {
   EXPECT_EQ(summary(), "lost 0-10\nlost 18-20\nlost 29-30\n");
 }
 
+TEST_F(DirectoryCheck, FindsALostSegmentWithoutAnInventory) {
+  stop();
+  ASSERT_TRUE(files.remove_file(inventory));
+  files.put(file(10, ".log"), {});
+  EXPECT_EQ(summary(), "lost 10-20\n");
+  ASSERT_TRUE(files.remove_file(file(10, ".log")));
+  EXPECT_EQ(summary(), "lost 10-20\n");
+}
+
 TEST_F(DirectoryCheck, CheckpointShowsAnEarlyEndAndAMissingPartition) {
   stop();
   ASSERT_TRUE(files.remove_file(inventory));
