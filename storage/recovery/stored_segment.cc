@@ -40,7 +40,7 @@ bool ends_by(FileSystem& files, const std::string& path, std::int64_t offset) {
   if (!size) return false;
   BatchScanner scanner(**file, 0, *size, BatchScanner::Depth::kHeaders);
   for (auto outcome = scanner.next(); outcome; outcome = scanner.next()) {
-    if (*outcome != ScanOutcome::kBatch) return true;
+    if (*outcome != ScanOutcome::kBatch) return *outcome == ScanOutcome::kEnd;
     if (scanner.batch().next_offset() > offset) return false;
   }
   return false;

@@ -103,15 +103,19 @@ TEST_P(DamagedFiles, WithoutAnInventoryTheIndexesShowALostSegment) {
 }
 
 TEST_P(DamagedFiles, TheIndexesOfASegmentThatWasMergedByHandShowNoLoss) {
-  DamagedLog world(GetParam());
-  const std::vector<std::string> segments = paths_with(world, ".log");
-  Buffer merged = *world.files.content(segments[1]);
-  std::ranges::copy(*world.files.content(segments[2]), std::back_inserter(merged));
-  world.files.put(segments[1], merged);
-  for (const std::string& path : {segments[2], paths_with(world, kInventoryName).at(0)})
-    ASSERT_TRUE(world.files.remove_file(path));
-  ASSERT_TRUE(world.open());
-  EXPECT_FALSE(world.log->is_damaged());
+  for (const bool has_damaged_header : {false, true}) {
+    DamagedLog world(GetParam());
+    const std::vector<std::string> segments = paths_with(world, ".log");
+    Buffer merged = *world.files.content(segments[1]);
+    std::ranges::copy(*world.files.content(segments[2]), std::back_inserter(merged));
+    if (has_damaged_header) merged[16] = 7;  // the magic
+    world.files.put(segments[1], merged);
+    for (const std::string& path : {segments[2], paths_with(world, kInventoryName).at(0)})
+      ASSERT_TRUE(world.files.remove_file(path));
+    ASSERT_TRUE(world.open());
+    EXPECT_EQ(world.log->segments().size(), segments.size() - 1);
+    EXPECT_TRUE(has_damaged_header || !world.log->is_damaged());
+  }
 }
 
 TEST_P(DamagedFiles, ZerosAfterAClosedSegmentLoseNoOffset) {
