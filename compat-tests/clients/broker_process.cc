@@ -9,9 +9,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <fstream>
+#include <random>
 #include <sstream>
 #include <stdexcept>
 #include <thread>
@@ -174,21 +176,20 @@ class Peer final : public BrokerProcess {
 
 }  // namespace
 
+// Linux gives higher ports to outgoing connections, which could take one before the broker does.
 std::vector<std::uint16_t> free_ports(int count) {
+  std::random_device source;
+  std::uniform_int_distribution<std::uint16_t> candidates(20'000, 28'999);
   std::vector<std::uint16_t> ports;
-  std::vector<int> sockets;
-  for (int i = 0; i < count; ++i) {
-    const int one = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    sockets.push_back(one);
-    sockaddr_in address = loopback(0);
-    socklen_t size = sizeof address;
-    if (bind(one, reinterpret_cast<sockaddr*>(&address), size) != 0 ||
-        getsockname(one, reinterpret_cast<sockaddr*>(&address), &size) != 0) {
-      throw std::runtime_error("no free port");
-    }
-    ports.push_back(ntohs(address.sin_port));
+  for (int attempt = 0; std::ssize(ports) < count; ++attempt) {
+    if (attempt == 1000) throw std::runtime_error("no free port");
+    const std::uint16_t port = candidates(source);
+    const int probe = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const sockaddr_in address = loopback(port);
+    const bool is_free = bind(probe, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+    close(probe);
+    if (is_free && std::ranges::count(ports, port) == 0) ports.push_back(port);
   }
-  for (const int one : sockets) close(one);
   return ports;
 }
 

@@ -129,7 +129,7 @@ TEST_F(Groups, AStaticMemberComesBackWithoutARebalance) {
   ASSERT_TRUE(settle(*stays, 2, *leaves, 2));
   leaves->close();
   leaves = member({{"group.instance.id", "b"}});
-  std::size_t most = 0;
+  std::size_t most = assigned(*stays);
   const auto deadline = steady_clock::now() + seconds(4);
   while (steady_clock::now() < deadline && assigned(*leaves) != 2) {
     std::unique_ptr<RdKafka::Message>(stays->consume(10));
