@@ -23,11 +23,26 @@ std::string s3_word(std::string_view text) {
   return std::string(text.substr(0, std::min<std::size_t>(text.find_first_not_of(kLetters), 64)));
 }
 
+// Amazon's SDKs go by the code, whatever the status: KMS, for one, throttles with 400.
+bool is_s3_throttling(const http::Reply& reply) {
+  const std::string code = s3_code(reply);
+  return reply.status == 429 || code.contains("Throttl") || code.starts_with("TooManyRequests") ||
+         code == "SlowDown" || code == "RequestLimitExceeded" || code == "BandwidthLimitExceeded" ||
+         code == "PriorRequestNotComplete";
+}
+
 // Waiting does not help with 501, or with the 507 of a full MinIO.
 bool is_passing_s3_error(const http::Reply& reply) {
   const std::string code = s3_code(reply);
-  return (reply.status >= 500 && reply.status != 501 && reply.status != 507) || reply.status == 429 ||
-         reply.status == 408 || code == "RequestTimeout" || code == "OperationAborted";
+  return (reply.status >= 500 && reply.status != 501 && reply.status != 507) || reply.status == 408 ||
+         is_s3_throttling(reply) || code.starts_with("RequestTimeout") || code == "OperationAborted";
+}
+
+// Zero if the server asks for no pause.
+std::chrono::milliseconds wanted_s3_pause(const S3Answer& reply) {
+  constexpr std::uint32_t kMostMs = 5000;
+  const auto wanted = parse_number<std::uint32_t>(reply ? reply->header("x-amz-retry-after") : "");
+  return std::chrono::milliseconds(std::min(wanted.value_or(0), kMostMs));
 }
 
 Result<security::Issued<aws::Keys>, std::string> find_s3_keys(const aws::Surroundings& around) {
@@ -102,6 +117,8 @@ std::string S3Requests::explain(const S3Answer& reply) const {
     text += concat("; the bucket is in the region ", region, ", but the configured one is ", bucket_.region);
   else if (reply->status / 100 == 3)
     text += "; this redirect is not followed, so check the region and the endpoint";
+  else if (code == "RequestTimeTooSkewed")
+    text += "; the clock of this machine differs from the server's, so set it";
   else if (code == "AccessDenied")
     text +=
         "; check the rights of the keys, including s3:ListBucket, and whether the bucket's policy needs "
@@ -178,12 +195,14 @@ S3Answer S3Requests::ask(const aws::RequestToSign& what, const http::Transfer& t
                                     code == "InvalidToken" || code == "InvalidAccessKeyId");
     if (has_expired) expire_keys();
     if (!is_passing && !has_expired && !is_checksum_refusal(*reply)) return reply;
-    const bool is_throttled = is_passing && attempts > 1 && answered_ms_ >= begun_ms - patience_ms;
-    if ((attempt >= attempts && !is_throttled) || clock_->monotonic_ms() - begun_ms > patience_ms ||
-        is_cancelled())
-      return reply;
+    const bool is_up = is_passing && attempts > 1 &&
+                       (answered_ms_ >= begun_ms - patience_ms || (reply && is_s3_throttling(*reply)));
+    const bool has_attempts = attempt < attempts, has_time = clock_->monotonic_ms() - begun_ms <= patience_ms;
+    if (is_cancelled() || !(is_up ? has_attempts || has_time : has_attempts && has_time)) return reply;
     const std::uint64_t least = 1U << std::min(attempt, kLongestPause);
-    for (auto looks = least + random_->below(least); looks > 0 && !is_cancelled(); --looks)
+    const auto pause = std::max<std::chrono::milliseconds>(kBetweenS3Looks * (least + random_->below(least)),
+                                                           wanted_s3_pause(reply));
+    for (auto left = pause; left.count() > 0 && !is_cancelled(); left -= kBetweenS3Looks)
       std::this_thread::sleep_for(kBetweenS3Looks);
   }
 }

@@ -30,9 +30,8 @@ class S3Requests {
   S3Requests(const S3Bucket& bucket, const security::aws::Surroundings& around,
              std::shared_ptr<security::RenewedTls> tls);
 
-  // Blocks. Renews expired keys, and repeats a request that fails quickly. A server that has lately answered
-  // other requests only throttles, so it gets more than `attempts`, unless that is 1. After a longer failure,
-  // the caller decides.
+  // Blocks. Renews expired keys, and repeats a request until its `attempts` or a few seconds are used up. If
+  // the server throttles or has lately answered other requests, both must be used up, unless `attempts` is 1.
   S3Answer ask(const security::aws::RequestToSign& what, const http::Transfer& transfer = {},
                int attempts = 3);
   // For a message; has no secret.

@@ -70,14 +70,38 @@ TEST_F(S3StoreTest, APutHasItsHashAndIsRepeatedAfterPassingErrors) {
 }
 
 TEST_F(S3StoreTest, OnlyAServerThatAnswersOtherRequestsGetsMoreThanThreeAttempts) {
-  const std::string slow = refusal(503, "SlowDown");
-  serve({slow, slow, slow, reply(200, "a"), slow, "", slow, slow, reply(200, "b"),
+  const std::string error = refusal(500, "InternalError");
+  serve({error, error, error, reply(200, "a"), error, "", error, error, reply(200, "b"),
          refusal(507, "XMinioStorageFull"), reply(200, "c")});
-  EXPECT_THAT(get("x"), HasSubstr("SlowDown"));
+  EXPECT_THAT(get("x"), HasSubstr("InternalError"));
   EXPECT_EQ(get("x"), "a");
   EXPECT_EQ(get("x"), "b");
   EXPECT_THAT(get("x"), HasSubstr("507"));
   EXPECT_EQ(get("x"), "c");
+}
+
+TEST_F(S3StoreTest, ThrottlingSlowsEvenTheFirstRequestWhateverItsStatus) {
+  serve({refusal(400, "ThrottlingException"), "", refusal(400, "KMS.ThrottlingException"),
+         refusal(503, "SlowDown"), reply(200, "a")});
+  EXPECT_EQ(get("x"), "a");
+}
+
+TEST_F(S3StoreTest, ARequestThatTimesOutIsRepeatedIfTheServerAnswersOthers) {
+  serve({reply(200, "a"), "~~~~~~~~~~~~", reply(200, "b")}, 400);
+  ASSERT_EQ(get("x"), "a");
+  EXPECT_EQ(get("x"), "b");
+}
+
+TEST_F(S3StoreTest, WaitsAsLongAsTheServerAsks) {
+  serve({reply(503, "", "x-amz-retry-after: 400"), reply(200, "a")});
+  const auto begun = std::chrono::steady_clock::now();
+  EXPECT_EQ(get("x"), "a");
+  EXPECT_GE(std::chrono::steady_clock::now() - begun, std::chrono::milliseconds(400));
+}
+
+TEST_F(S3StoreTest, NamesAWrongClock) {
+  serve({refusal(403, "RequestTimeTooSkewed")});
+  EXPECT_THAT(get("x"), HasSubstr("clock"));
 }
 
 TEST_F(S3StoreTest, APutReportsItsSourceChangedBytesAndAnEarlyRefusal) {
