@@ -56,7 +56,7 @@ constexpr Command kCommands[] = {
      run_export},
     {"import", "--bootstrap-server HOST:PORT --topic NAME [OPTION]...",
      "writes the records of such lines to a topic", run_import},
-    {"storage", "(random-uuid | format | info | check | restore) [OPTION]...",
+    {"storage", "(random-uuid | format | info | check | restore | points | verify) [OPTION]...",
      "formats log directories, finds damaged files, and restores backups",
      [](Arguments arguments) { return run_storage_tool(arguments); }},
     {"complete", {}, {}, run_complete},

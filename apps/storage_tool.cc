@@ -35,7 +35,7 @@ constexpr std::string_view kUsage =
     "                     [--release-version RELEASE] [--feature NAME=LEVEL]...\n"
     "       kafka-storage info --config FILE\n"
     "       kafka-storage check (--config FILE | DIRECTORY...)\n"
-    "       kafka-storage restore OPTION...\n"
+    "       kafka-storage (restore | points | verify) OPTION...\n"
     "\n"
     "format gives log directories the id of their cluster. The server does this itself when it first "
     "starts.\n"
@@ -48,7 +48,8 @@ constexpr std::string_view kUsage =
     "check finds damaged files of a stopped node, and changes nothing. Its exit code is 0 without damage,\n"
     "1 with damage, and 2 if it cannot examine the directories.\n"
     "\n"
-    "restore brings a cluster or topics back from an object store. It has a help of its own.\n";
+    "restore brings a cluster or topics back from an object store. points lists the history of the backup,\n"
+    "and verify reads one of its points. Each has a help of its own.\n";
 
 struct Options {
   std::string command;
@@ -325,7 +326,7 @@ int check_named_storage(const Options& options) {
 }  // namespace
 
 int run_storage_tool(std::span<const std::string> words, const broker::ConfigTexts& overrides) {
-  if (!words.empty() && words.front() == "restore") return run_storage_restore(words.subspan(1), overrides);
+  if (const auto code = run_storage_backup(words, overrides)) return *code;
   if (asks_for_help(words)) return print_text(kUsage);
   auto options = parse_storage_options(words);
   if (!options)

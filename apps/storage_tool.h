@@ -22,8 +22,9 @@ inline constexpr int kStorageNotChecked = 2;
 // known.
 int check_storage(std::span<const std::string> directories, std::optional<std::int32_t> node_id);
 
-// The command `barnabas storage restore`: brings topics from an object store into a running cluster.
-// `words` follow "restore". `overrides` take precedence over the file of settings. Returns the exit code.
-int run_storage_restore(std::span<const std::string> words, const broker::ConfigTexts& overrides);
+// The commands `barnabas storage restore`, `points` and `verify`. Returns the exit code, or nullopt if
+// `words` begin with another command. `overrides` take precedence over the file of settings.
+std::optional<int> run_storage_backup(std::span<const std::string> words,
+                                      const broker::ConfigTexts& overrides);
 
 }  // namespace barnabas::apps

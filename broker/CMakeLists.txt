@@ -1,5 +1,5 @@
-barnabas_folder(NAME broker NEEDS coordinators dispatch client security controller storage_remote storage network
-                protocol records common)
+barnabas_folder(NAME broker NEEDS coordinators dispatch client security controller storage_backup storage_remote storage
+                network protocol records common)
 barnabas_hot_sources(broker
   "^(fetch|produce|partition)/|/(fetch|produce|replica_fetcher|leader_session|(request|topic)_metrics)\\.cc$")
 barnabas_fuzzers(broker storage_simulation)

@@ -130,6 +130,7 @@ std::shared_ptr<const TopicRules> build_topic_rules(const ConfigLayers& layers, 
   rules->min_insync_replicas = static_cast<std::int32_t>(values.integer("min.insync.replicas"));
   rules->throttled_leaders = build_throttled(values.list("leader.replication.throttled.replicas"));
   rules->throttled_followers = build_throttled(values.list("follower.replication.throttled.replicas"));
+  rules->has_backup = layers.integer("barnabas.backup.interval.ms") > 0;
   if (const auto restored = controller::RestoredTopic::in(own))
     rules->restored_epoch = restored->leader_epoch;
   const storage::LogConfig log = build_log_config(values);

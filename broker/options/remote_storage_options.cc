@@ -14,6 +14,8 @@ using enum OptionUse;
 constexpr Option kRemoteStorageOptions[] = {
     {"barnabas.backup.interval.ms", kInt, "0", at_least(0), kReadOnly, kActs,
      "Age at which the object store has all records, ACLs, users and quotas; 0 for no such backup."},
+    {"barnabas.backup.retention.ms", kLong, "604800000", at_least(0), kReadOnly, kActs,
+     "How far back the backup can be restored; deleted records leave the store after that."},
     as_internal(option_for(kTopic, "barnabas.cleanup.hold", kBoolean, "false", any_value(), kActs,
                            "Suspends retention and compaction; barnabas storage restore sets it.")),
     {"barnabas.remote.access.key.id", kString, std::nullopt, any_value(), kReadOnly, kActs,

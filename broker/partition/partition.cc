@@ -6,6 +6,7 @@
 #include "common/assert.h"
 #include "common/strings/text.h"
 #include "controller/managers/partition_change.h"
+#include "coordinators/internal_topics.h"
 #include "records/legacy/up_conversion.h"
 #include "storage/damage/log_repair.h"
 #include "storage/directories/reserved_file_system.h"
@@ -109,11 +110,18 @@ bool repeats_lost_batch(storage::Log& log, const BatchView& batch) {
   return is_earlier && storage::LogRepair(log).loss().has_value();
 }
 
+bool is_in_backup(const storage::Log& log, const TopicRules& rules) {
+  const std::string& topic = log.partition().topic;
+  return rules.has_backup && !is_internal_topic(topic) && topic != kRemoteLogMetadataTopic;
+}
+
 bool may_lack_stored_records(const storage::Log& log, const TopicRules& rules) {
   if (log.remote_tier() == nullptr) return false;
   const std::int32_t latest = log.leader_epochs().latest();
   if (rules.restored_epoch > 0) return latest < rules.restored_epoch;
-  return rules.log->is_tiered && latest < 0 && log.log_start_offset() == log.log_end_offset();
+  const bool is_empty = latest < 0 && log.log_start_offset() == log.log_end_offset();
+  return (rules.log->is_tiered && is_empty) ||
+         (is_in_backup(log, rules) && (is_empty ? !log.tiering().is_original() : log.tiering().is_loading()));
 }
 
 }  // namespace
@@ -169,10 +177,13 @@ void Partition::apply(const controller::PartitionImage& image) {
     must_be_complete_ = controller::is_awaited_complete(image, broker_id_);
     if (!leads && image.leader >= 0) watermark_->note_other_leader();
     is_new_epoch = image.leader_epoch != leader_epoch_ || !leading_;
-    if (leader_epoch_ < 0 && (image.leader_epoch == 0 || !rules()->log->is_tiered))
+    if (leader_epoch_ < 0 &&
+        (image.leader_epoch == 0 || !(rules()->log->is_tiered || is_in_backup(*log_, *rules()))))
       log_->tiering().mark_original();
     if (is_new_epoch || !leads)
       awaits_remote_part_ = leads && image.leader_epoch > 0 && may_lack_stored_records(*log_, *rules());
+    // A log that follows or leads has given up the rest of its download. A failure is met again.
+    if (image.leader >= 0 && !awaits_remote_part_ && rules()->has_backup) (void)log_->tiering().end_loading();
     if (leads) {
       // An error can be ignored: it is an I/O error that took the directory offline, so later appends fail.
       if (is_new_epoch && !awaits_remote_part_) (void)log_->assign_epoch(image.leader_epoch);
@@ -595,6 +606,7 @@ storage::StorageResult<void> Partition::lead_after(std::int32_t leader_epoch,
       return done;
     if (auto done = log_->assign_epoch(leader_epoch); !done) return done;
     log_->tiering().mark_original();
+    if (auto done = log_->tiering().end_loading(); !done) return done;
     awaits_remote_part_ = false;
   }
   advance();

@@ -33,6 +33,7 @@ struct TopicRules {
   std::int32_t min_insync_replicas = 1;
   ThrottledReplicas throttled_leaders;
   ThrottledReplicas throttled_followers;
+  bool has_backup = false;
   std::int32_t restored_epoch = 0;  // during a restore from the object store: the first new leader epoch
   std::shared_ptr<const storage::LogConfig> log = std::make_shared<storage::LogConfig>();
 };

@@ -160,6 +160,12 @@ std::vector<ReplicaDamage> ReplicaRepairs::damages() const {
   const MutexLock lock(mutex_);
   for (const auto& [name, known] : damages_)
     if (environment_.partitions.find(known.first, name.partition)) all.push_back(known.second);
+  // A restore asks at once, before the first step.
+  for (const auto& entry : open_)
+    if (const auto found = environment_.partitions.find(entry.first.topic, entry.first.partition);
+        found && !damages_.contains(entry.first))
+      if (const auto loss = storage::LogRepair((*found)->log()).loss())
+        all.push_back({entry.first, *loss, RepairState::kLost});
   return all;
 }
 

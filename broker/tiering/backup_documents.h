@@ -1,9 +1,9 @@
-// What a backup has besides records. storage/remote/backup_codec.h has the format.
+// What a backup has besides records. storage/backup/codec.h has the format.
 #pragma once
 
 #include "broker/configs/live_configs.h"
 #include "controller/image/metadata_image.h"
-#include "storage/remote/backup_folder.h"
+#include "storage/backup/keeper.h"
 
 namespace barnabas::broker {
 
@@ -31,47 +31,45 @@ struct BackedUpUser : controller::ScramCredential {
 };
 
 struct BackupDefinitions {
-  std::int64_t written_ms = 0;
+  std::int64_t written_ms = 0;  // 0 in a point
   std::string cluster_id;
-  bool has_records = false;  // and the last three members
+  bool has_records = false;  // and the last four members
   std::string schemas_topic;
   std::int64_t next_producer_id = 0;
-  std::map<std::string, BackedUpTopic> topics;  // with __consumer_offsets, but no other internal one
+  std::map<std::string, BackedUpTopic> topics;  // with the two that have commits
   std::map<std::string, controller::ConfigMap> group_configs;
   std::map<Uuid, BackedUpAcl> acls;
   std::map<controller::ScramKey, BackedUpUser> users;
   controller::QuotaMap quotas;
 
-  static std::string folder(const Uuid& cluster) { return storage::backup_root(cluster) + "definitions/"; }
-  // Leaves `written_ms` at 0.
-  static BackupDefinitions of(const controller::MetadataImage& image, const ConfigLayers& layers);
   static auto fields(auto& it) {
     return std::tie(it.written_ms, it.cluster_id, it.has_records, it.schemas_topic, it.next_producer_id,
                     it.topics, it.group_configs, it.acls, it.users, it.quotas);
   }
 };
 
-using PartitionById = std::pair<Uuid, std::int32_t>;
+using storage::PartitionById;
 
-// Of one partition of __consumer_offsets: offset and metadata, by group and partition.
+// Of one partition of __consumer_offsets or __share_group_state: offset and metadata, by group and partition.
 using BackedUpCommits = std::map<std::string, std::map<PartitionById, std::pair<std::int64_t, std::string>>>;
 
-// Brokers tell each other with these documents when commits may enter the backup; see README.md. A ticket is
-// a time of its broker's wall clock, and is compared only with other times of that broker.
-struct BackupProgress {
-  std::int64_t ticket = 0;     // rises after each change of the broker's records or commits
-  std::int64_t confirmed = 0;  // the last ticket that all leaders have answered
-  // The answer: these partitions, with their leader epochs, have all that began before these brokers'
-  // tickets.
-  std::map<PartitionById, std::int32_t> partitions = {};
-  std::map<std::int32_t, std::int64_t> answered = {};
+// What the backup has of each topic. Without `has_records`, it has only what the tiered topics need.
+class BackupChoice {
+ public:
+  enum class Kind : std::uint8_t { kNothing, kDefinition, kRecords, kCommits };
 
-  static std::string key(const Uuid& cluster, std::int32_t broker) {
-    return concat(storage::backup_root(cluster), "brokers/", broker);
-  }
-  static auto fields(auto& it) { return std::tie(it.ticket, it.confirmed, it.partitions, it.answered); }
-  bool operator==(const BackupProgress&) const = default;
+  // The image outlives the object.
+  BackupChoice(const controller::MetadataImage& image, const ConfigLayers& layers, bool has_records);
+  Kind kind_of(const std::string& topic) const;
+
+ private:
+  const controller::MetadataImage& image_;
+  const bool has_records_;
+  const std::string schemas_topic_;
+  bool has_tiered_topics_ = false;
 };
+
+storage::BackupScope backup_scope(const controller::MetadataImage& image, const ConfigLayers& layers);
 
 // A topic's own settings, those that it inherits from the brokers' settings, and those whose defaults in a
 // new cluster could delete the restored records.

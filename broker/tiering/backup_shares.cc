@@ -2,159 +2,168 @@
 
 #include <algorithm>
 
-#include "broker/tiering/leader_tasks.h"
-#include "common/logging.h"
 #include "common/resources/memory_shares.h"
 
 namespace barnabas::broker {
 namespace {
 
-const Logger backup_shares_logger("broker.Backup");
-
-// The object "DOCUMENT.kept-TIME" keeps a former document until that time.
-constexpr std::string_view kKeptDocumentMark = ".kept-";
-constexpr std::int64_t kLostCommitsKeptMs = std::int64_t{7} * 86'400'000;
-
-BackedUpCommits commits_in_document(ByteView document) {
-  std::pair<std::int16_t, BackedUpCommits> with_version;
-  storage::backup_codec::take(document, with_version);
-  return std::move(with_version.second);
-}
-
-// Keeps the current document if it has a commit that is missing or lower in `next`.
-storage::StoreResult<void> keep_lost_commits(storage::BackupFolder& folder, BackedUpCommits next,
-                                             std::int64_t now_ms) {
-  const std::string key = folder.path() + folder.listing().document;
-  const auto stored = storage::backup_codec::load<BackedUpCommits>(folder.store(), key);
-  if (!stored && stored.error().kind == storage::StoreError::Kind::kCorrupt) return {};
-  if (!stored) return unexpected(stored.error());
-  for (const auto& [group, commits] : *stored)
-    for (const auto& [partition, commit] : commits) {
-      if (next[group][partition].first >= commit.first) continue;
-      backup_shares_logger.warn("Group ", group, " lacks commits that its backup has. The former backup, ",
-                                key, ", stays for seven days");
-      const auto done = storage::put_verified(
-          folder.store(), concat(key, kKeptDocumentMark, now_ms + kLostCommitsKeptMs), as_bytes("\n"));
-      return done ? folder.open() : done;
-    }
-  return {};
-}
+constexpr std::int64_t kLongestMergeMs = 86'400'000, kFewestMergedRounds = 16;
 
 }  // namespace
 
-std::size_t BackupShare::threads() {
+std::size_t backup_threads() {
   return std::clamp<std::size_t>(shares::kUploads.size() >> 22, 1, 16);
 }
 
-BackupShare::BackupShare(TieringParts& parts, const Uuid& cluster, std::shared_ptr<Partition> partition,
-                         BackupKind kind)
-    : parts_(parts),
-      cluster_(cluster),
-      partition_(std::move(partition)),
-      kind_(kind),
-      folder_(parts.store,
-              kind == BackupKind::kDefinitions
-                  ? BackupDefinitions::folder(cluster)
-                  : storage::backup_folder(cluster, remote_name(partition_->log())),
-              partition_->leader_epoch()) {
-  if (kind != BackupKind::kRecords) return;
-  const auto piece_bytes = std::clamp<std::size_t>(shares::kUploads.size() / threads() / 4, 1 << 20, 8 << 20);
-  records_.emplace(
-      folder_, partition_->log(),
-      storage::LogBackup::Leader{parts.shared.identity.node_id, static_cast<std::int64_t>(piece_bytes),
-                                 [this] { return is_current(); }});
+BackupShares::BackupShares(TieringParts& parts, std::string root, Rounds rounds)
+    : parts_(parts), root_(std::move(root)), rounds_(std::move(rounds)) {
+  report_.writer.token = static_cast<std::uint32_t>(parts.shared.environment.random.next());
 }
 
-bool BackupShare::is_current() const {
-  return parts_.is_running && partition_->check_leader(epoch()) == protocol::ErrorCode::kNone &&
-         parts_.cluster() == cluster_;
-}
-
-void BackupShare::distrust() {
-  if (records_) records_->distrust();
-  saved_.reset();
-  must_sweep_ = true;
-}
-
-std::int64_t BackupShare::end() const {
-  // The high watermark of a new leader may be below committed records.
-  return records_ ? std::max(first_end_, partition_->log().high_watermark())
-                  : parts_.shared.metadata.get()->offset();
-}
-
-storage::StoreResult<bool> BackupShare::step(std::int64_t confirmed_ms) {
-  if (records_) return records_->step(confirmed_ms);
-  if (auto done = save_definitions(); !done) return unexpected(done.error());
-  // Deletions can wait for a long time after a takeover, and each attempt lists the whole backup.
-  if (must_sweep_ && parts_.claim.check_deletion()) {
-    const auto swept = remove_deleted_topics();
-    if (parts_.is_running) parts_.health.note(partition_->name(), StoreWork::kDelete, swept);
-    must_sweep_ = !swept;
+void BackupShares::follow(const storage::KeeperNote& note) {
+  const auto member = note.members.find(parts_.shared.identity.node_id);
+  storage::Writer writer{0, report_.writer.token};
+  if (member != note.members.end() && member->second.writer.token == writer.token)
+    writer = member->second.writer;
+  if (writer != report_.writer) {
+    shares_.clear();
+    writer_.reset();
+    if (writer.joined_ms != 0) writer_.emplace(parts_.store, root_, writer);
+    report_.writer = writer;
+    has_changed_ = true;
   }
-  return true;
-}
-
-storage::StoreResult<void> BackupShare::save(ByteView document) {
-  // The store may have commits that this share has never read.
-  const bool may_lack_commits = kind_ == BackupKind::kCommits &&
-                                (!saved_ || *saved_ == storage::backup_codec::encode(BackedUpCommits()));
-  if (!saved_)
-    if (auto done = folder_.open(); !done) return done;
-  saved_.reset();  // a request that fails may have arrived
-  const std::int64_t now_ms = parts_.clock.wall_ms();
-  if (may_lack_commits && !folder_.listing().document.empty()) {
-    if (partition_->log().log_end_offset() == 0) return {};
-    if (auto done = keep_lost_commits(folder_, commits_in_document(document), now_ms); !done) return done;
+  if (std::exchange(report_.term, note.term) == note.term) return;
+  has_changed_ = true;
+  for (auto& [id, share] : shares_) {
+    share.ticket = 0;
+    share.awaited.reset();
   }
-  std::set<std::string> kept;
-  for (const std::string& name : folder_.listing().names)
-    if (const std::size_t at = name.find(kKeptDocumentMark);
-        at != std::string::npos &&
-        parse_number<std::int64_t>(name.substr(at + kKeptDocumentMark.size())).value_or(0) > now_ms)
-      kept.insert({name, name.substr(0, at)});
-  return folder_.save(document, kept);
 }
 
-storage::StoreResult<std::shared_ptr<const Buffer>> BackupShare::read_commits() {
-  const storage::Log& log = partition_->log();
-  if (log.high_watermark() < first_end_)
-    return storage::unavailable(concat(partition_->name(), " waits for its followers"));
-  return commits_.read(log, *parts_.shared.metadata.get(), [this] { return is_current(); });
-}
-
-storage::StoreResult<void> BackupShare::save_commits(const std::shared_ptr<const Buffer>& commits) {
-  auto done = save(*commits);
-  if (done) saved_ = commits;
-  return done;
-}
-
-storage::StoreResult<void> BackupShare::save_definitions() {
-  const auto image = parts_.shared.metadata.get();
-  if (saved_ && image->offset() == defined_offset_) return {};
-  BackupDefinitions definitions = BackupDefinitions::of(*image, *parts_.shared.configs.layers());
-  if (Buffer content = storage::backup_codec::encode(definitions); !saved_ || *saved_ != content) {
-    definitions.written_ms = parts_.clock.wall_ms();
-    if (auto done = save(storage::backup_codec::encode(definitions)); !done) return done;
-    saved_ = std::make_shared<const Buffer>(std::move(content));
-    must_sweep_ |= std::erase_if(defined_topics_, [&image](const Uuid& id) { return !image->topic(id); }) > 0;
-    for (const auto& entry : definitions.topics) defined_topics_.insert(entry.second.id);
+// True if there are new ones.
+bool BackupShares::add_shares(const storage::KeeperNote& note, const storage::Point* draft,
+                              const BackupChoice& choice) {
+  using Kind = BackupChoice::Kind;
+  const std::size_t before = shares_.size();
+  storage::StoreResult<storage::Point> newest;
+  for (const auto& partition : parts_.partitions.all()) {
+    const PartitionById id{partition->topic_id(), partition->name().partition};
+    if (shares_.contains(id)) continue;
+    const std::int32_t epoch = partition->leader_epoch();
+    const Kind kind = choice.kind_of(partition->name().topic);
+    if ((kind != Kind::kRecords && kind != Kind::kCommits) ||
+        partition->check_leader(epoch) != protocol::ErrorCode::kNone)
+      continue;
+    if (kind == Kind::kRecords && draft == nullptr) {
+      if (note.point) newest = storage::load_point(parts_.store, root_, *note.point);
+      if (!newest) {
+        rounds_.on_failure(newest.error());
+        break;
+      }
+      draft = &*newest;
+    }
+    Share& share = shares_.try_emplace(id, partition, epoch, partition->log().log_end_offset()).first->second;
+    if (kind == Kind::kCommits)
+      share.commits.emplace();
+    else
+      share.records.emplace(partition->log(), parts_.shared.identity.node_id, epoch,
+                            draft->logs.contains(id) ? std::optional(draft->logs.at(id)) : std::nullopt);
   }
-  defined_offset_ = image->offset();
-  return {};
+  return shares_.size() != before;
 }
 
-storage::StoreResult<void> BackupShare::remove_deleted_topics() {
-  const std::string folder = storage::backup_root(cluster_) + "topics/";
-  std::vector<std::pair<Uuid, std::string>> unknown;
-  auto done = parts_.store.list(folder, [&](const std::string& key) {
-    const std::vector<std::string> words = split(key.substr(folder.size()), '/');
-    const auto id = words.size() == 4 ? Uuid::parse(words[1]) : std::nullopt;
-    if (id && !defined_topics_.contains(*id)) unknown.emplace_back(*id, key);
-  });
-  if (done && !unknown.empty()) done = await_newest_image(parts_);
-  for (const auto& [id, key] : unknown)
-    if (done && !parts_.shared.metadata.get()->topic(id)) done = parts_.store.remove(key);
-  return done;
+// True for news. A failure counts, so that the keeper notices a partition that does not answer.
+bool BackupShares::look_at(Share& share, const controller::MetadataImage& image, const BackupChoice& choice) {
+  const storage::Log& log = share.partition->log();
+  const std::int64_t end = log.high_watermark();
+  storage::StoreResult<bool> has_news =
+      storage::unavailable(concat(log.partition(), " waits for its followers"));
+  if (share.records)
+    has_news = share.records->look();
+  else if (end >= share.first_end)
+    has_news = share.commits->read(log, image, choice, [&] { return parts_.is_running && share.is_led(); });
+  share.end = has_news ? std::optional(std::max(share.first_end, end)) : std::nullopt;
+  if (!has_news) rounds_.on_failure(has_news.error());
+  return has_news.value_or(true);
+}
+
+void BackupShares::look(const storage::KeeperNote& note, const storage::Point* draft) {
+  follow(note);
+  if (writer_) {
+    const auto image = parts_.shared.metadata.get();
+    const BackupChoice choice(*image, *parts_.shared.configs.layers(),
+                              note.has_records && parts_.has_backup());
+    std::erase_if(shares_, [&choice](const auto& entry) {
+      return !entry.second.is_led() ||
+             choice.kind_of(entry.second.partition->name().topic) !=
+                 (entry.second.records ? BackupChoice::Kind::kRecords : BackupChoice::Kind::kCommits);
+    });
+    bool has_news = add_shares(note, draft, choice) || report_.news == 0;
+    for (const bool are_records : {false, true})
+      for (auto& [id, share] : shares_)
+        if (share.records.has_value() == are_records) has_news |= look_at(share, *image, choice);
+    report_.news += has_news ? 1 : 0;
+    has_changed_ |= has_news;
+    const bool is_still = std::ranges::none_of(
+        shares_, [](const auto& entry) { return entry.second.records && entry.second.records->has_grown(); });
+    const std::int64_t included = note.members.at(parts_.shared.identity.node_id).included;
+    for (auto& [id, share] : shares_)
+      if (share.records) share.records->count_news(report_.news, is_still, included);
+  }
+  update_report();
+}
+
+storage::PackWriter::Work BackupShares::work() {
+  const auto pack_bytes =
+      std::clamp<std::size_t>(shares::kUploads.size() / backup_threads() / 4, 1 << 20, 8 << 20);
+  storage::PackWriter::Work work{
+      {},
+      {static_cast<std::int64_t>(pack_bytes),
+       std::max(std::min(parts_.history_ms, kLongestMergeMs), kFewestMergedRounds * rounds_.period_ms),
+       parts_.history_ms},
+      backup_threads(),
+      [this](const storage::LogBackup& one) {
+        return parts_.is_running &&
+               shares_.at({one.log().topic_id(), one.log().partition().partition}).is_led();
+      },
+      rounds_.has_time,
+      rounds_.on_failure};
+  for (auto& [id, share] : shares_)
+    if (share.records && share.end) work.logs.push_back(&*share.records);
+  return work;
+}
+
+void BackupShares::Share::answer(std::int64_t current) {
+  if (!end) return;
+  if (!records || records->stable_end() >= *end) awaited = {current, INT64_MIN};
+  if (awaited && (!records || records->stable_end() >= awaited->second))
+    ticket = std::exchange(awaited, std::nullopt)->first;
+  if (!awaited && ticket < current) awaited = {current, *end};
+}
+
+bool BackupShares::upload(std::int64_t ticket) {
+  if (!writer_) return false;
+  const storage::PackWriter::Work all = work();
+  writer_->upload_news(all);
+  for (auto& [id, share] : shares_) share.answer(ticket);
+  update_report();
+  return !rounds_.has_time() && std::ranges::any_of(all.logs, &storage::LogBackup::has_news);
+}
+
+void BackupShares::rewrite() {
+  if (writer_) writer_->rewrite(work());
+}
+
+void BackupShares::update_report() {
+  std::map<PartitionById, storage::Report::Share> now;
+  for (const auto& [id, share] : shares_)
+    now[id] = {share.epoch, share.ticket, share.records ? share.records->state() : std::nullopt,
+               share.commits ? share.commits->commits() : std::nullopt};
+  if (!std::exchange(has_changed_, false) && now == report_.shares) return;
+  report_.shares = std::move(now);
+  ++report_.number;
+  report_.metadata_offset = parts_.shared.metadata.get()->offset();
+  report_.next_series = writer_ ? writer_->next_series() : 0;
 }
 
 }  // namespace barnabas::broker

@@ -3,58 +3,67 @@
 
 #include "broker/tiering/commit_reader.h"
 #include "broker/tiering/tiering_parts.h"
-#include "storage/remote/log_backup.h"
+#include "storage/backup/pack_writer.h"
 
 namespace barnabas::broker {
 
-// The leader of __remote_log_metadata-0 writes the definitions.
-enum class BackupKind : std::uint8_t { kNone, kRecords, kCommits, kDefinitions };
+// How many packs may be on their way, within the memory for uploads.
+std::size_t backup_threads();
 
-// For one leader epoch. One thread at a time, which may block.
-class BackupShare {
+// One thread at a time, which may block.
+class BackupShares {
  public:
-  BackupShare(TieringParts& parts, const Uuid& cluster, std::shared_ptr<Partition> partition,
-              BackupKind kind);
-  BackupShare(const BackupShare&) = delete;
+  struct Rounds {
+    std::int64_t period_ms = 0;
+    std::function<bool()> has_time;
+    std::function<void(const storage::StoreError&)> on_failure;  // any thread
+  };
 
-  // How many shares may work at a time, within the memory for uploads.
-  static std::size_t threads();
-  BackupKind kind() const { return kind_; }
-  PartitionById id() const { return {partition_->topic_id(), partition_->name().partition}; }
-  std::int32_t epoch() const { return folder_.epoch(); }
-  bool is_current() const;
-  // Lets the next step look at the store again.
-  void distrust();
+  BackupShares(TieringParts& parts, std::string root, Rounds rounds);
 
-  // Of records and definitions: their end now, and the end up to which the store has whole transactions.
-  std::int64_t end() const;
-  std::int64_t stable_end() const { return records_ ? records_->stable_end() : defined_offset_; }
-  std::int64_t uploaded_bytes() const { return records_ ? records_->uploaded_bytes() : 0; }
-  // See LogBackup::step().
-  storage::StoreResult<bool> step(std::int64_t confirmed_ms);
+  // Reads the commits, and then takes the ends of the logs. So the ends include what was written before the
+  // commits. `draft` is null except on the keeper. Does nothing unless the note has enrolled this process.
+  void look(const storage::KeeperNote& note, const storage::Point* draft);
+  // Uploads up to those ends, which answers the ticket. True if the time was too short.
+  bool upload(std::int64_t ticket);
+  // For the time that remains.
+  void rewrite();
 
-  // An empty partition gets a document, too, so that a restore notices a missing one.
-  storage::StoreResult<std::shared_ptr<const Buffer>> read_commits();
-  bool has_saved(const std::shared_ptr<const Buffer>& commits) const { return commits == saved_; }
-  storage::StoreResult<void> save_commits(const std::shared_ptr<const Buffer>& commits);
+  const storage::Report& report() const { return report_; }
+  bool is_enrolled() const { return writer_.has_value(); }
+  std::int64_t take_uploaded_bytes() { return writer_ ? writer_->take_uploaded_bytes() : 0; }
 
  private:
-  storage::StoreResult<void> save(ByteView document);
-  storage::StoreResult<void> save_definitions();
-  storage::StoreResult<void> remove_deleted_topics();
+  // For one leader epoch.
+  struct Share {
+    std::shared_ptr<Partition> partition;
+    std::int32_t epoch = 0;
+    // The high watermark of a new leader may be below committed records.
+    std::int64_t first_end = 0;
+    std::optional<storage::LogBackup> records = {};
+    std::optional<CommitReader> commits = {};
+    std::optional<std::int64_t> end = {};  // as of the last look, unless that has failed
+    std::int64_t ticket = 0;
+    // A ticket that waits for an end. Open transactions may never leave a later one stable.
+    std::optional<std::pair<std::int64_t, std::int64_t>> awaited = {};
+
+    bool is_led() const { return partition->check_leader(epoch) == protocol::ErrorCode::kNone; }
+    void answer(std::int64_t current);
+  };
+
+  void follow(const storage::KeeperNote& note);
+  bool add_shares(const storage::KeeperNote& note, const storage::Point* draft, const BackupChoice& choice);
+  bool look_at(Share& share, const controller::MetadataImage& image, const BackupChoice& choice);
+  storage::PackWriter::Work work();
+  void update_report();
 
   TieringParts& parts_;
-  const Uuid cluster_;
-  const std::shared_ptr<Partition> partition_;
-  const BackupKind kind_;
-  const std::int64_t first_end_ = partition_->log().log_end_offset();
-  storage::BackupFolder folder_;
-  std::optional<storage::LogBackup> records_;
-  CommitReader commits_;
-  std::shared_ptr<const Buffer> saved_;  // the commits, or the definitions without their time
-  std::int64_t defined_offset_ = -1;
-  std::set<Uuid> defined_topics_;
-  bool must_sweep_ = true;
+  const std::string root_;
+  const Rounds rounds_;
+  std::optional<storage::PackWriter> writer_;
+  std::map<PartitionById, Share> shares_;
+  storage::Report report_;
+  bool has_changed_ = false;  // the report, apart from its shares
 };
 
 }  // namespace barnabas::broker

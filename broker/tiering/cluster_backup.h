@@ -1,8 +1,7 @@
-// The rounds of the backup in a broker. README.md explains their order.
+// The rounds of the backup in a broker. storage/backup/README.md explains their order.
 #pragma once
 
-#include <deque>
-
+#include "broker/tiering/backup_keeping.h"
 #include "broker/tiering/backup_shares.h"
 #include "common/resources/repeated_task.h"
 
@@ -22,51 +21,46 @@ class ClusterBackup {
   void write(MetricsWriter& writer) const;
 
  private:
-  using Share = std::shared_ptr<BackupShare>;
   using Done = storage::StoreResult<void>;
-  // What this broker had at the start of a round.
-  struct Cut {
-    std::int64_t taken_ms = 0;  // monotonic
-    std::shared_ptr<const controller::MetadataImage> image = {};
-    std::map<std::int32_t, std::int64_t> tickets = {};
-    std::vector<std::pair<Share, std::int64_t>> ends = {};
-    std::vector<std::pair<Share, std::shared_ptr<const Buffer>>> commits = {};
-    bool is_whole = true;    // no partition's commits are missing
-    bool is_stored = false;  // the store has all `ends`
-  };
 
   void round();
-  bool back_up(const Uuid& cluster);
-  Done read_progress(const Uuid& cluster);
-  Cut take_cut(const Uuid& cluster);
-  bool upload(const Cut& cut, bool checks_all);
-  void answer();
-  std::optional<TopicPartition> awaited_by(const Cut& cut) const;
-  void complete(const Cut& cut);
-  BackupKind kind_of(const std::string& topic, std::int32_t partition) const;
+  void enter(const Uuid& cluster);
+  void back_up();
+  storage::StoreResult<storage::KeeperNote> read_note();
+  storage::KeeperNote work_as_keeper(const storage::KeeperNote& stored);
+  void work_as_member(const storage::KeeperNote& note);
+  void send_report();
+  void take_stock(const storage::KeeperNote& note);
+  void tell_of_other_backups();
   // Remembers a failure, and returns false for it.
-  bool note(const Done& outcome);
+  bool note_outcome(const Done& outcome);
   std::int64_t period_ms() const;
+  std::int64_t overdue_ms() const;
+  std::int64_t pause_ms() const;
+  bool has_time() const;
+  bool has_other_brokers() const { return parts_.shared.metadata.get()->brokers().size() > 1; }
   std::int64_t age_ms() const { return parts_.clock.monotonic_ms() - complete_ms_; }
 
   TieringParts& parts_;
   const std::int32_t own_id_ = parts_.shared.identity.node_id;
-  const std::int64_t interval_ms_ = parts_.setting("barnabas.backup.interval.ms");
-  const std::string schemas_topic_ = parts_.shared.configs.layers()->text("barnabas.registry.topic");
   std::atomic<std::int64_t> complete_ms_ = parts_.clock.monotonic_ms();
   std::atomic<bool> has_failed_ = false;  // in this round
+  std::atomic<bool> is_finishing_ = false;
   Counter uploaded_bytes_;
   mutable Mutex mutex_;
   std::string cause_ GUARDED_BY(mutex_);
   // The rest belongs to the rounds.
-  std::map<PartitionById, Share> shares_;
-  std::deque<Cut> cuts_;                             // that are not complete, the oldest first
-  std::map<std::int32_t, BackupProgress> progress_;  // by broker
-  BackupProgress written_;
-  std::int64_t bytes_at_ticket_ = -1;
-  std::int64_t trusted_until_ms_ = 0;
+  Uuid cluster_;
+  std::optional<BackupShares> shares_;
+  std::optional<BackupKeeping> keeping_;
+  // For each Report::news that no point has wholly, the start of the last round that had it.
+  std::map<std::int64_t, std::int64_t> looked_ms_;
+  std::int64_t sent_report_ = -1;
+  std::int64_t begun_ms_ = 0, deadline_ms_ = 0;  // of this round
+  bool is_last_round_ = false, has_more_ = false;
+  bool has_looked_around_ = false;
   std::int64_t quiet_until_ms_ = 0;
-  int failed_rounds_ = 0;
+  int hasty_rounds_ = 0;  // that have failed, or have waited for an enrolment
   RepeatedTask task_{work::kRemoteRounds, [this] { round(); }};
 };
 

@@ -1,4 +1,4 @@
-// Follows a partition of __consumer_offsets for the backup.
+// Follows a partition of __consumer_offsets or __share_group_state for the backup.
 #pragma once
 
 #include "broker/tiering/backup_documents.h"
@@ -11,20 +11,23 @@ namespace barnabas::broker {
 // For one leader epoch. One thread at a time, which may block.
 class CommitReader {
  public:
-  // Returns the encoded BackedUpCommits. The pointer stays the same while consumers only repeat their
-  // commits.
-  storage::StoreResult<std::shared_ptr<const Buffer>> read(const storage::Log& log,
-                                                           const controller::MetadataImage& image,
-                                                           FunctionRef<bool()> is_current);
+  // Reads up to the high watermark. True if commits() has changed, which repeated commits do not cause.
+  storage::StoreResult<bool> read(const storage::Log& log, const controller::MetadataImage& image,
+                                  const BackupChoice& choice, FunctionRef<bool()> is_current);
+  // The fields of the BackedUpCommits. Nullopt before the first read().
+  const std::optional<Buffer>& commits() const { return encoded_; }
 
  private:
-  void replay(const records::BatchView& batch);
-  BackedUpCommits committed(const controller::MetadataImage& image) const;
+  void replay_commits(const records::BatchView& batch);
+  void replay_shares(const records::BatchView& batch);
+  BackedUpCommits committed(const controller::MetadataImage& image, const BackupChoice& choice) const;
 
   groups::OffsetStore offsets_;
+  // The first records that share groups have not settled.
+  std::map<std::pair<std::string, PartitionById>, std::int64_t> share_starts_;
   std::int64_t next_ = 0;
-  std::int64_t encoded_end_ = -1;
-  std::shared_ptr<const Buffer> encoded_;
+  std::pair<std::int64_t, std::int64_t> encoded_at_{-1, -1};  // `next_` and the offset of the metadata
+  std::optional<Buffer> encoded_;
 };
 
 }  // namespace barnabas::broker

@@ -24,12 +24,14 @@ storage::PublishSegments publisher_of(TieringParts& parts, const storage::Remote
 storage::StoreResult<bool> delete_some_with_topic(TieringParts& parts, const storage::RemotePartition& name,
                                                   bool is_final) {
   const auto remote = parts.segments.log_of(name);
-  auto garbage = remote->garbage(INT64_MAX, INT64_MAX);
+  auto garbage = remote->garbage(INT64_MAX, INT64_MAX, parts.released_ms());
+  if (garbage.empty() && remote->size() > 0) return false;  // The history of the backup needs them.
   if (auto done = await_newest_image(parts); !done) return unexpected(done.error());
   if (parts.shared.metadata.get()->topic(name.topic_id)) return false;
   const storage::PartitionObjects objects(parts.store, name);
   const bool has_segments = !garbage.empty();
-  auto done = has_segments ? storage::delete_segments(objects, std::move(garbage), publisher_of(parts, name))
+  auto done = has_segments ? storage::delete_segments(objects, std::move(garbage), publisher_of(parts, name),
+                                                      parts.has_backup())
                            : objects.remove_all();
   if (done && !has_segments && is_final) done = parts.segments.publish(name, {});
   if (!done) return unexpected(done.error());
@@ -90,17 +92,19 @@ storage::StoreResult<bool> LeaderTasks::delete_some() {
     if (auto done = uploader_.remove_late_objects(); !done) return unexpected(done.error());
     late_objects_ms_ = parts_.clock.monotonic_ms();
   }
-  if (uploader_.garbage(log).empty() && (log.config()->is_tiered || has_removed_state_)) return false;
+  if (uploader_.garbage(log, parts_.released_ms()).empty() && (log.config()->is_tiered || has_removed_state_))
+    return false;
   if (auto done = await_newest_image(parts_); !done) return unexpected(done.error());
   log.tiering().drop_unwanted_remote_part();
-  auto garbage = uploader_.garbage(log);
+  auto garbage = uploader_.garbage(log, parts_.released_ms());
   if (!is_current()) return false;
   // The new log start must be durable first.
   if (auto done = log.inventory().store(); !done) return storage::unavailable(done.error().message);
   // Otherwise a restore would miss these segments. A full store refuses the write, but needs the deletion.
   if (log.config()->is_tiered) (void)store_state();
   const bool has_segments = !garbage.empty();
-  auto done = storage::delete_segments(uploader_.objects(), std::move(garbage), publisher_of(parts_, name_));
+  auto done = storage::delete_segments(uploader_.objects(), std::move(garbage), publisher_of(parts_, name_),
+                                       parts_.has_backup());
   if (!has_segments && !log.config()->is_tiered) {
     done = uploader_.objects().remove_state();
     has_removed_state_ = done.has_value();

@@ -4,7 +4,6 @@
 #include "client/admin/offsets.h"
 #include "common/logging.h"
 #include "common/strings/text.h"
-#include "storage/remote/log_download.h"
 #include "storage/remote/restoration.h"
 
 namespace barnabas::broker {
@@ -24,13 +23,6 @@ storage::StoreResult<storage::RemoteSegment> segment_before(TieringParts& parts,
     if (*fits) return std::move(segment);
   }
   return storage::unavailable(concat("__remote_log_metadata names no segment for offset ", first.offset - 1));
-}
-
-storage::StoreResult<void> skip_tiered_part(TieringParts& parts, storage::LogDownload& download,
-                                            const storage::RemotePartition& name) {
-  if (auto done = parts.segments.catch_up(name); !done) return done;
-  const auto past = storage::newest_prefix(parts.store, *parts.segments.log_of(name));
-  return past && *past ? download.skip(**past) : without_value(past);
 }
 
 }  // namespace
@@ -90,30 +82,6 @@ storage::StoreResult<void> start_leader(TieringParts& parts, Partition& partitio
         " was empty, and continues after the records in the object store. Any records from offset ",
         (*past)->end, " on were never uploaded, and are lost");
   return {};
-}
-
-storage::StoreResult<void> restore_leader(TieringParts& parts, Partition& partition,
-                                          std::int32_t leader_epoch,
-                                          const controller::RestoredTopic::Source& source) {
-  const storage::RemotePartition name{source.topic_id, partition.name()};
-  const std::string folder = storage::backup_folder(source.cluster, name);
-  // First, because a running cluster drops the pieces that its tier has got.
-  const auto backup = storage::read_backup<storage::BackedUpLog>(parts.store, folder);
-  if (!backup) return without_value(backup);
-  storage::LogDownload download(parts.store, partition.log(), [&](storage::LogDownload::Change change) {
-    return partition.while_awaiting(leader_epoch, change);
-  });
-  storage::StoreResult<void> done;
-  if (source.topic_id != partition.topic_id())
-    done = download.add_segments(name);
-  else if (partition.rules()->log->is_tiered)
-    done = skip_tiered_part(parts, download, name);
-  if (done && *backup) done = download.add_pieces(folder, **backup);
-  if (!done) return done;
-  // Before lead_after(), which holds up changes of the metadata.
-  auto led = partition.log().flusher().flush();
-  if (led) led = partition.lead_after(leader_epoch, std::nullopt);
-  return led ? done : storage::unavailable(led.error().message);
 }
 
 }  // namespace barnabas::broker

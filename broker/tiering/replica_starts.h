@@ -2,7 +2,6 @@
 #pragma once
 
 #include "broker/tiering/tiering_parts.h"
-#include "controller/managers/tiered_topics.h"
 
 namespace barnabas::broker {
 
@@ -12,11 +11,6 @@ storage::StoreResult<void> start_follower(TieringParts& parts, Partition& partit
 
 // For a leader that awaits its remote part.
 storage::StoreResult<void> start_leader(TieringParts& parts, Partition& partition, std::int32_t leader_epoch);
-
-// The same during a restore from a backup.
-storage::StoreResult<void> restore_leader(TieringParts& parts, Partition& partition,
-                                          std::int32_t leader_epoch,
-                                          const controller::RestoredTopic::Source& source);
 
 // Publishes the segments that the store has and the metadata lacks.
 storage::StoreResult<void> adopt_stored(TieringParts& parts, const storage::RemotePartition& name);

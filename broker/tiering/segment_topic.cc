@@ -130,7 +130,9 @@ void SegmentTopic::apply(const client::ReceivedRecord& record) {
   }
   Known& entry = known(partition);
   entry.source = record.partition;
-  entry.log->apply(*segment);
+  storage::RemoteSegment timed = *segment;
+  if (timed.state == storage::SegmentState::kDeleting) timed.deleting_ms = record.timestamp;
+  entry.log->apply(timed);
 }
 
 SegmentTopic::Done SegmentTopic::publish(const storage::RemotePartition& partition,

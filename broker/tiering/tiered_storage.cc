@@ -19,13 +19,8 @@ const Logger tiering_logger("kafka.log.remote.RemoteLogManager");
 constexpr std::chrono::milliseconds kRoundAfterChange(100);
 // The metadata topic is briefly unavailable after its creation, and after a change of its leaders.
 constexpr int kQuietRounds = 3;
-
-// A restore starts all partitions at once.
-std::size_t start_threads(const TieringParts& parts) {
-  constexpr std::string_view kKey = "remote.log.manager.follower.thread.pool.size";
-  return std::max(parts.threads(kKey),
-                  parts.shared.configs.layers()->is_set(kKey) ? 1 : BackupShare::threads());
-}
+// Each reads all packs that its partitions share, so the partitions that come meanwhile wait for each other.
+constexpr std::size_t kMostLoads = 2;
 
 std::size_t upload_threads(const TieringParts& parts) {
   constexpr std::string_view kKey = "remote.log.manager.copier.thread.pool.size";
@@ -41,7 +36,8 @@ TieredStorage::TieredStorage(SharedParts& shared, const PartitionManager& partit
       creator_(creator),
       copy_quota_(parts_.clock, quota_samples(*shared.configs.layers(), "remote.log.manager.copy")),
       copiers_(work::kRemoteCopies.with_threads(upload_threads(parts_))),
-      starters_(work::kRemoteStarts.with_threads(start_threads(parts_))) {}
+      starters_(work::kRemoteStarts.with_threads(
+          kMostLoads + parts_.threads("remote.log.manager.follower.thread.pool.size"))) {}
 
 void TieredStorage::start(std::function<std::int64_t()> broker_epoch,
                           std::function<std::int64_t()> applied_offset) {
@@ -104,7 +100,7 @@ void TieredStorage::round() {
     if (partition->awaits_remote_part()) {
       const storage::Log& log = partition->log();
       const bool is_restored = log.size_bytes() > 0 && log.leader_epochs().latest() >= 0;
-      if (partition->rules()->restored_epoch > 0) {
+      if (partition->rules()->restored_epoch > 0 || loads_own_backup(*partition)) {
         if (!is_tiered) begin_leading(partition);
       } else if (!is_tiered || is_restored || (!has_topic && log.tiering().is_original())) {
         // A failure takes the directory offline.
@@ -121,6 +117,7 @@ void TieredStorage::round() {
     if (!read && partition->is_leader() && failed_rounds_ >= kQuietRounds)
       parts_.health.note(name.name, StoreWork::kCopy, read);
   }
+  begin_loads();
   if (sources) sweep_deleted_topics(*sources);
   if (has_failed && !has_topic)
     creator_.create({std::string(kRemoteLogMetadataTopic)}, [](const TopicCreator::Outcome&) {});
@@ -156,19 +153,48 @@ void TieredStorage::tend(const std::shared_ptr<Partition>& partition) {
   begin(copiers_, name, [tasks] { return tasks->step(); });
 }
 
+// A log that has ended a restore from another backup keeps what it has got.
+bool TieredStorage::loads_own_backup(const Partition& partition) const {
+  const storage::Log& log = partition.log();
+  return parts_.has_backup() && !parts_.cluster().is_zero() && !log.tiering().is_original() &&
+         (log.leader_epochs().latest() < 0 || log.tiering().is_loading());
+}
+
 void TieredStorage::begin_leading(const std::shared_ptr<Partition>& partition) {
-  const auto restored = controller::RestoredTopic::in(*parts_.shared.metadata.get()->configs(
-      {controller::ConfigResourceType::kTopic, partition->name().topic}));
-  const auto source = restored && restored->id == partition->topic_id() ? restored->source : std::nullopt;
-  if (partition->rules()->restored_epoch > 0 && !source) return;
-  begin(starters_, remote_name(partition->log()),
-        [this, partition, source, epoch = partition->leader_epoch()] {
-          const int failures = parts_.health.note(partition->name(), StoreWork::kStart,
-                                                  source ? restore_leader(parts_, *partition, epoch, *source)
-                                                         : start_leader(parts_, *partition, epoch));
-          if (failures == 0) metadata_changed();
-          return TaskOutcome{false, failures};
-        });
+  const std::int32_t epoch = partition->leader_epoch();
+  if (partition->rules()->restored_epoch > 0) {
+    const auto restored = controller::RestoredTopic::in(*parts_.shared.metadata.get()->configs(
+        {controller::ConfigResourceType::kTopic, partition->name().topic}));
+    if (restored && restored->id == partition->topic_id() && restored->source)
+      due_loads_.push_back({partition, epoch, *restored->source});
+  } else if (loads_own_backup(*partition)) {
+    due_loads_.push_back({partition, epoch, {parts_.cluster(), partition->topic_id(), BackupLoad::kNewest}});
+  } else {
+    begin(starters_, remote_name(partition->log()), [this, partition, epoch] {
+      const int failures =
+          parts_.health.note(partition->name(), StoreWork::kStart, start_leader(parts_, *partition, epoch));
+      if (failures == 0) metadata_changed();
+      return TaskOutcome{false, failures};
+    });
+  }
+}
+
+void TieredStorage::begin_loads() {
+  std::vector<BackupLoad> loads = std::exchange(due_loads_, {});
+  const MutexLock lock(mutex_);
+  if (running_loads_ == kMostLoads) return;
+  std::erase_if(loads, [this](const BackupLoad& one) REQUIRES(mutex_) {
+    return !busy_.insert(remote_name(one.partition->log())).second;
+  });
+  if (loads.empty()) return;
+  ++running_loads_;
+  starters_.run([this, loads = std::move(loads)] {
+    const int failures = parts_.is_running ? load_backups(parts_, loads) : 0;
+    const MutexLock inner(mutex_);
+    for (const BackupLoad& one : loads) busy_.erase(remote_name(one.partition->log()));
+    --running_loads_;
+    failures == 0 ? metadata_changed() : retry_after(failures);
+  });
 }
 
 void TieredStorage::apply_retention(Partition& partition) {

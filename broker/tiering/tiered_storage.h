@@ -7,6 +7,7 @@
 #include <set>
 #include <vector>
 
+#include "broker/tiering/backup_loads.h"
 #include "broker/tiering/cluster_backup.h"
 #include "broker/tiering/leader_tasks.h"
 #include "broker/tiering/remote_reads.h"
@@ -46,6 +47,8 @@ class TieredStorage {
   void round();
   void tend(const std::shared_ptr<Partition>& partition);
   void begin_leading(const std::shared_ptr<Partition>& partition);
+  bool loads_own_backup(const Partition& partition) const;
+  void begin_loads();
   void sweep_deleted_topics(const std::vector<SegmentTopic::Done>& sources);
   // Runs steps until they are done, unless others of this partition still run.
   void begin(WorkQueue& pool, const storage::RemotePartition& name, Step step);
@@ -58,11 +61,13 @@ class TieredStorage {
   StoreHeartbeat heartbeat_{parts_, [this] { rounds_.within({}); }};
   ClusterBackup backup_{parts_};
   ReplicationQuota copy_quota_;
-  Leaders leaders_;  // these three belong to the rounds
+  Leaders leaders_;  // these four belong to the rounds
+  std::vector<BackupLoad> due_loads_;
   std::map<storage::RemotePartition, std::int64_t> deleted_since_ms_;
   int failed_rounds_ = 0;
   Mutex mutex_;
   std::set<storage::RemotePartition> busy_ GUARDED_BY(mutex_);
+  std::size_t running_loads_ GUARDED_BY(mutex_) = 0;
   WorkQueue copiers_, starters_;
   RepeatedTask rounds_{work::kRemoteRounds, [this] { round(); }};
   MetricsRegistration metrics_;

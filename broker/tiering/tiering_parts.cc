@@ -37,11 +37,25 @@ Uuid boot_of_kernel(storage::FileSystem& files) {
 
 bool TieringParts::has_content() const {
   const std::string schemas = shared.configs.layers()->text("barnabas.registry.topic");
-  return std::ranges::any_of(partitions.all(), [&schemas](const auto& one) {
-    return !is_internal_topic(one->name().topic) &&
-           (one->name().topic != schemas || one->log().log_end_offset() > 0 ||
-            one->rules()->restored_epoch > 0);
+  return std::ranges::any_of(partitions.all(), [&](const auto& one) {
+    const auto rules = one->rules();
+    return rules->log->is_tiered || rules->restored_epoch > 0 ||
+           (has_backup() && !is_internal_topic(one->name().topic) &&
+            (one->name().topic != schemas || one->log().log_end_offset() > 0));
   });
+}
+
+std::int64_t TieringParts::grace_ms() const {
+  return std::min<std::int64_t>(
+      10 * (has_backup() ? backup_interval_ms : setting("remote.log.manager.task.interval.ms")), 600'000);
+}
+
+std::int64_t TieringParts::released_ms() const {
+  if (!has_backup()) return INT64_MAX;
+  // The point after the deletion takes the place of the one before it only after some time.
+  return clock.monotonic_ms() - started_ms < grace_ms()
+             ? INT64_MIN
+             : clock.wall_ms() - 4 * backup_interval_ms - history_ms;
 }
 
 storage::StoreClaim::Claimant TieringParts::claimant() const {

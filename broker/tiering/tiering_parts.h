@@ -28,8 +28,13 @@ struct TieringParts {
     const auto topic = shared.metadata.get()->topic(kRemoteLogMetadataTopic);
     return topic ? topic->id : Uuid();
   }
-  // Whether this broker has anything to back up. A registry creates its topic in an unused cluster, too.
+  // Whether this broker has a use for the store. A registry creates its topic in an unused cluster, too.
   bool has_content() const;
+  bool has_backup() const { return backup_interval_ms > 0; }
+  // No history is deleted for so long after a start, so that a wrong setting can be corrected.
+  std::int64_t grace_ms() const;
+  // No kept point needs the remote segments whose deletion has begun by this time of the wall clock.
+  std::int64_t released_ms() const;
   // This broker, as the store's heartbeats describe it. Blocks.
   storage::StoreClaim::Claimant claimant() const;
   // By the last look at the store. Nullopt before the first one.
@@ -47,6 +52,9 @@ struct TieringParts {
   const PartitionManager& partitions;
   client::Sender& sender;
   const Clock& clock = shared.environment.clock;
+  const std::int64_t backup_interval_ms = setting("barnabas.backup.interval.ms");
+  const std::int64_t history_ms = std::min(setting("barnabas.backup.retention.ms"), INT64_MAX / 2);
+  const std::int64_t started_ms = clock.monotonic_ms();
   SegmentTopic segments{sender, clock, shared.identity.node_id};
   storage::StoreIdentity identity{*shared.environment.object_store,
                                   clock,

@@ -29,7 +29,9 @@ ApiError check_partition_for(const Situation& now, const Intent& intent, std::si
   if (is_removal && partition.replicas.size() == 1 && !now.image->broker_active(intent.node))
     return {ErrorCode::kInvalidRequest,
             concat("Node ", intent.node, " is down, and has the only replica of a partition of topic ",
-                   topic.name, ". Start the node, or delete the topic.")};
+                   topic.name,
+                   ". Start the node. If it is lost, start an empty one with its id, which loads "
+                   "the partition if the cluster has a backup.")};
   if (!is_removal && wanted < final_replicas(partition).size() &&
       intent.factor < now.view().min_isr(topic.name, partition))
     return {ErrorCode::kInvalidReplicationFactor,

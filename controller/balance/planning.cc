@@ -115,7 +115,7 @@ std::string unfinished_part(const Situation& now, const Intent& intent) {
   });
   if (offline > 0)
     return concat("It waits for ", counted(offline, "partition"),
-                  " without a leader. Start a broker that has the records, or delete the topic.");
+                  " without a leader. Start a broker that has the records, or restore or delete the topic.");
   if (moving > 0) return concat("It waits for another reassignment of ", counted(moving, "partition"), ".");
   return others > 0 ? concat("It cannot move ", counted(others, "partition"), " yet, and tries again.") : "";
 }

@@ -26,11 +26,12 @@ std::optional<RestoredTopic> RestoredTopic::in(const ConfigMap& configs) {
   const auto found = configs.find(kRestoredTopic);
   if (found == configs.end()) return std::nullopt;
   std::vector<std::string> parts = split(found->second, ':');
-  parts.resize(5);
+  parts.resize(6);
   const auto id_at = [&parts](std::size_t i) { return Uuid::parse(parts[i]).value_or(Uuid()); };
   RestoredTopic topic{id_at(0), parse_number<std::int32_t>(parts[1]).value_or(0),
                       parse_number<std::int64_t>(parts[2]).value_or(0)};
-  if (!parts[3].empty()) topic.source = Source{id_at(3), id_at(4)};
+  if (!parts[3].empty())
+    topic.source = Source{id_at(3), id_at(4), parse_number<std::int64_t>(parts[5]).value_or(0)};
   const bool waits = topic.source && concat(topic.to_text(), kSourceWaits) == found->second;
   if ((!waits && topic.to_text() != found->second) || topic.id <= Uuid::reserved(UINT8_MAX) ||
       topic.leader_epoch < 1 || topic.leader_epoch > kMaxRestoredEpoch ||
@@ -42,7 +43,8 @@ std::optional<RestoredTopic> RestoredTopic::in(const ConfigMap& configs) {
 
 std::string RestoredTopic::to_text() const {
   return concat(id, ':', leader_epoch, next_producer_id > 0 ? concat(':', next_producer_id) : "",
-                source ? concat(':', source->cluster, ':', source->topic_id) : "");
+                source ? concat(':', source->cluster, ':', source->topic_id) : "",
+                source && source->point_ms > 0 ? concat(':', source->point_ms) : "");
 }
 
 ApiResult<std::optional<RestoredTopic>> restored_topic(const MetadataImage& image, const ConfigMap& configs) {

@@ -10,15 +10,16 @@
 
 namespace barnabas::controller {
 
-// A setting of a topic, with the value "ID:EPOCH[:PRODUCER[:CLUSTER:TOPIC]]", while `barnabas storage
+// A setting of a topic, with the value "ID:EPOCH[:PRODUCER[:CLUSTER:TOPIC[:POINT]]]", while `barnabas storage
 // restore` brings it back. The topic needs the id that its objects have, and leader epochs above those of its
 // records.
 inline constexpr std::string_view kRestoredTopic = "barnabas.remote.restore";
 
 struct RestoredTopic {
   struct Source {
-    Uuid cluster;   // that has written the backup
-    Uuid topic_id;  // in a drill, it differs from the new one
+    Uuid cluster;               // that has written the backup
+    Uuid topic_id;              // A copy has another one.
+    std::int64_t point_ms = 0;  // 0 for a backup without points
   };
   Uuid id;
   std::int32_t leader_epoch = 0;

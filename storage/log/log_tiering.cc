@@ -42,6 +42,23 @@ void LogTiering::mark_original() {
     (void)log_.files().open(join_path(log_.directory(), kOriginalName), OpenMode::kCreate);
 }
 
+constexpr std::string_view kLoadingName = "barnabas.loading";
+
+bool LogTiering::is_loading() const {
+  return exists(log_.files(), join_path(log_.directory(), kLoadingName));
+}
+
+StorageResult<void> LogTiering::begin_loading() {
+  const auto done = replace_file(log_.files(), join_path(log_.directory(), kLoadingName), {});
+  return done ? StorageResult<void>() : fail(StorageErrorCode::kIo, done.error().to_string());
+}
+
+StorageResult<void> LogTiering::end_loading() {
+  const auto done = log_.files().remove_file(join_path(log_.directory(), kLoadingName));
+  return done || done.error().is_not_found() ? StorageResult<void>()
+                                             : fail(StorageErrorCode::kIo, done.error().to_string());
+}
+
 void LogTiering::drop_unwanted_remote_part() {
   if (!has_remote_part()) return;
   const MutexLock writer(log_.locks().writer());

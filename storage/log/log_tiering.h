@@ -35,6 +35,10 @@ class LogTiering {
   // An empty log with this mark replaces no lost one. The mark is a file; its loss costs a look at the store.
   bool is_original() const;
   void mark_original();
+  // With this mark, the log has only a part of its backup. It is a file, too.
+  bool is_loading() const;
+  StorageResult<void> begin_loading();
+  StorageResult<void> end_loading();
   // Lets the log begin with its local records if it is no longer tiered.
   void drop_unwanted_remote_part();
   // The aborted transactions that overlap [from, until) and have a local marker.

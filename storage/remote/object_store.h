@@ -13,6 +13,8 @@ namespace barnabas::storage {
 
 // Its objects are replaced every few seconds, so a store should not keep their former versions.
 inline constexpr std::string_view kHeartbeatFolder = "barnabas-brokers/";
+// The objects of storage/backup.
+inline constexpr std::string_view kBackups = "barnabas-backups/";
 
 struct StoreError {
   enum class Kind : std::uint8_t {

@@ -5,7 +5,6 @@
 
 #include "common/logging.h"
 #include "common/strings/text.h"
-#include "storage/remote/backup_folder.h"
 #include "storage/remote/store_scan.h"
 #include "storage/remote/whole_objects.h"
 
@@ -36,11 +35,12 @@ StoreResult<void> set_owner(ObjectStore& store, const Uuid& topic_id, const Uuid
 StoreResult<std::map<Uuid, bool>> ownership_of(ObjectStore& store, const std::set<Uuid>& topics,
                                                const Uuid& cluster) {
   std::set<std::string> keys;
-  const auto listed = store.list(std::string(kOwners), [&keys](const std::string& key) { keys.insert(key); });
+  const auto add = [&keys](const std::string& key) { keys.insert(key); };
+  // The list only saves requests. It costs more than one, and is slow in a bucket with versions.
+  const bool is_listed = topics.size() > 1 && store.list(std::string(kOwners), add);
   std::map<Uuid, bool> owns;
   for (const Uuid& id : topics) {
-    // The list only saves requests.
-    const auto owner = !listed || keys.contains(owner_key(id)) ? owner_of(store, id) : std::nullopt;
+    const auto owner = !is_listed || keys.contains(owner_key(id)) ? owner_of(store, id) : std::nullopt;
     if (!owner && owner.error().kind == StoreError::Kind::kUnavailable) return std::unexpected(owner.error());
     owns[id] = owner && owner->value_or(cluster) == cluster;
   }

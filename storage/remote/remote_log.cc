@@ -60,6 +60,7 @@ void RemoteLog::apply(const RemoteSegment& event) {
   }
   (segment.state == kCopied ? copied_ : unfinished_).erase(&segment);
   segment.state = event.state;
+  segment.deleting_ms = event.deleting_ms;
   if (event.state == kDeleted) {
     segments_.erase(found);
     return;
@@ -104,12 +105,14 @@ std::size_t RemoteLog::size() const {
   return segments_.size();
 }
 
-std::vector<RemoteSegment> RemoteLog::garbage(std::int64_t start, std::int64_t copied_end) const {
+std::vector<RemoteSegment> RemoteLog::garbage(std::int64_t start, std::int64_t copied_end,
+                                              std::int64_t released_ms) const {
   const MutexLock lock(mutex_);
   std::vector<RemoteSegment> found;
   for (const RemoteSegment* segment : unfinished_)
     if (found.size() < kMaxGarbage &&
-        (segment->state == SegmentState::kDeleting || segment->end <= std::max(start, copied_end)))
+        (segment->state == SegmentState::kDeleting ? segment->deleting_ms <= released_ms
+                                                   : segment->end <= std::max(start, copied_end)))
       found.push_back(*segment);
   for (const RemoteSegment* segment : copied_) {
     if (found.size() == kMaxGarbage || segment->end > start) break;

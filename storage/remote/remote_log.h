@@ -23,15 +23,16 @@ class RemoteLog {
 
   // --- the metadata ---
 
-  // After kCopying, only id and state count. A state never goes back, so an event may be repeated.
+  // After kCopying, only id, state and time count. A state never goes back, so an event may be repeated.
   void apply(const RemoteSegment& event);
   // Older versions of Kafka do not say in the metadata that a segment has no aborted transactions.
   void note_no_aborts(const Uuid& id);
   SegmentState state_of(const Uuid& id) const;
   std::size_t size() const;
-  // Up to 100 segments to delete: those whose deletion has begun, copies that end at or below `start`,
-  // and unfinished ones that end at or below `copied_end`.
-  std::vector<RemoteSegment> garbage(std::int64_t start, std::int64_t copied_end) const;
+  // Up to 100 segments to delete: those whose deletion has begun by `released_ms`, copies that end at or
+  // below `start`, and unfinished ones that end at or below `copied_end`.
+  std::vector<RemoteSegment> garbage(std::int64_t start, std::int64_t copied_end,
+                                     std::int64_t released_ms = INT64_MAX) const;
   // Returns, once, the latest segments that were deleted before their copy was finished.
   std::vector<RemoteSegment> take_abandoned();
   // The copied segments with this offset, also outside the chain; the latest epoch first.

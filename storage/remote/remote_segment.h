@@ -34,6 +34,7 @@ struct RemoteSegment {
   bool may_have_aborts = true;
   SegmentState state = SegmentState::kCopying;
   std::vector<EpochEntry> epochs = {};  // ascending
+  std::int64_t deleting_ms = 0;         // the time of the event kDeleting
 
   // For a description from outside: sorts the epochs, and drops those after the end. False if it is invalid.
   bool normalize() {

@@ -47,7 +47,8 @@ std::optional<RemotePartition> partition_of_object(const std::string& key) {
   return RemotePartition{*id, {parts[0].substr(0, parts[0].size() - kIdLetters - 1), number}};
 }
 
-StoreResult<StoredPartition> scan_partition(ObjectStore& store, const RemoteLog& known) {
+StoreResult<StoredPartition> scan_partition(ObjectStore& store, const RemoteLog& known,
+                                            std::optional<std::int64_t> start) {
   const PartitionObjects objects(store, known.partition());
   std::set<std::string> keys;
   const auto listed = store.list(objects.in_folder(""), [&](const std::string& key) {
@@ -74,7 +75,7 @@ StoreResult<StoredPartition> scan_partition(ObjectStore& store, const RemoteLog&
   for (auto& manifest : read_manifests(store, manifests)) {
     if (!manifest && is_fatal(manifest.error())) return std::unexpected(manifest.error());
     if (!manifest) continue;
-    if (stored.state && manifest->segment.end <= stored.state->start) {
+    if (manifest->segment.end <= start.value_or(stored.state ? stored.state->start : 0)) {
       ++stored.before_start;
       continue;
     }

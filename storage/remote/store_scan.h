@@ -34,8 +34,9 @@ std::optional<RemotePartition> partition_of_object(const std::string& key);
 
 // The topics with these names, or all. Sorted by name, and then the latest first.
 StoreResult<std::vector<StoredTopic>> scan_store(ObjectStore& store, const std::set<std::string>& names);
-// Leaves out the segments that are known.
-StoreResult<StoredPartition> scan_partition(ObjectStore& store, const RemoteLog& known);
+// Leaves out the segments that are known. `start` takes the place of that in the state.
+StoreResult<StoredPartition> scan_partition(ObjectStore& store, const RemoteLog& known,
+                                            std::optional<std::int64_t> start = {});
 
 // The events that add the segments which `known` lacks.
 std::vector<RemoteSegment> missing_events(const StoredPartition& stored, const RemoteLog& known);

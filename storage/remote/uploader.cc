@@ -17,12 +17,14 @@ const Logger uploader_logger("kafka.log.remote.RemoteLogManager");
 }  // namespace
 
 StoreResult<void> delete_segments(const PartitionObjects& objects, std::vector<RemoteSegment> segments,
-                                  const PublishSegments& publish) {
+                                  const PublishSegments& publish, bool keeps_history) {
   std::vector<RemoteSegment> begun;
   for (const RemoteSegment& segment : segments)
     if (segment.state != SegmentState::kDeleting) begun.emplace_back(segment).state = SegmentState::kDeleting;
   if (!begun.empty())
     if (auto done = publish(begun); !done) return done;
+  if (keeps_history)
+    std::erase_if(segments, [](const RemoteSegment& one) { return one.state != SegmentState::kDeleting; });
   StoreResult<void> removed;
   std::size_t count = 0;
   for (; count < segments.size(); ++count) {
@@ -145,11 +147,11 @@ StoreResult<void> Uploader::upload(Log& log, const CleaningView& view, std::size
 
 // An unfinished copy of a former leader may still be finished, and replicas would then rely on it. So it
 // stays until other segments have its offsets.
-std::vector<RemoteSegment> Uploader::garbage(const Log& log) const {
-  if (!log.config()->is_tiered) return remote_->garbage(INT64_MAX, INT64_MAX);
+std::vector<RemoteSegment> Uploader::garbage(const Log& log, std::int64_t released_ms) const {
+  if (!log.config()->is_tiered) return remote_->garbage(INT64_MAX, INT64_MAX, released_ms);
   align(*remote_, log);
   const std::int64_t start = log.log_start_offset();
-  return remote_->garbage(start, remote_->covered_until(start));
+  return remote_->garbage(start, remote_->covered_until(start), released_ms);
 }
 
 StoreResult<void> Uploader::store_state(LogState state) {

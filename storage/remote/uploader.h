@@ -19,9 +19,10 @@ namespace barnabas::storage {
 // they may still arrive.
 using PublishSegments = std::function<StoreResult<void>(std::span<const RemoteSegment>)>;
 
-// Deletes the objects, between the events that begin and end the deletion.
+// Deletes the objects, between the events that begin and end the deletion. With `keeps_history`, a deletion
+// only begins, or only ends.
 StoreResult<void> delete_segments(const PartitionObjects& objects, std::vector<RemoteSegment> segments,
-                                  const PublishSegments& publish);
+                                  const PublishSegments& publish, bool keeps_history = false);
 
 // For one partition in one leader epoch. Used by one thread at a time, which may block.
 class Uploader {
@@ -45,7 +46,7 @@ class Uploader {
   // the bytes; nullopt unless the log has all these offsets in segments that are due.
   StoreResult<std::optional<std::int64_t>> replace(Log& log, const RemoteSegment& lost);
   // Some of the segments that the log does not need; with tiering switched off, of all.
-  std::vector<RemoteSegment> garbage(const Log& log) const;
+  std::vector<RemoteSegment> garbage(const Log& log, std::int64_t released_ms = INT64_MAX) const;
   // Writes the state if it has changed in more than its end, or if a copy was attempted since.
   StoreResult<void> store_state(LogState state);
   // A former leader may have finished an upload after its deletion. This removes such objects again: those

@@ -1,4 +1,4 @@
-#include "apps/restore_guard.h"
+#include "node/restore/restore_guard.h"
 
 #include <algorithm>
 #include <chrono>
@@ -6,9 +6,8 @@
 
 #include "common/strings/text.h"
 #include "storage/remote/ownership.h"
-#include "tools/framework/print.h"
 
-namespace barnabas::apps {
+namespace barnabas::node {
 namespace {
 
 constexpr std::int64_t kMissedHeartbeats = 3;
@@ -68,8 +67,8 @@ storage::StoreResult<void> RestoreGuard::check(const storage::StoredTopic& topic
     }
     if (silent_at_ms <= looked_ms_) break;
     if (is_first)
-      tools::print_line("Waiting ", (silent_at_ms - looked_ms_ + 999) / 1000,
-                        " s to see whether the old cluster still runs.");
+      print_(concat("Waiting ", (silent_at_ms - looked_ms_ + 999) / 1000,
+                    " s to see whether the old cluster still runs."));
     std::this_thread::sleep_for(std::chrono::milliseconds(kHeartbeatLookMs));
   }
   if (has_heartbeat) return {};
@@ -93,4 +92,4 @@ storage::StoreResult<void> RestoreGuard::check_user(const Uuid& cluster) {
                 : looked;
 }
 
-}  // namespace barnabas::apps
+}  // namespace barnabas::node

@@ -1,14 +1,11 @@
-#include "storage/remote/backup_pieces.h"
+#include "storage/backup/committed_batches.h"
 
 #include <system_error>
 
+#include "common/strings/text.h"
 #include "records/record.h"
 
 namespace barnabas::storage {
-
-std::string BackupPiece::name() const {
-  return backup_name(writer_epoch, concat(start, '-', end, '-', crc, ".batches"));
-}
 
 std::vector<records::BatchView> leading_batches(ByteView bytes) {
   std::vector<records::BatchView> batches;
@@ -34,9 +31,10 @@ bool is_commit_marker(const records::BatchView& batch) {
   return marker && marker->committed;
 }
 
-StoreResult<Buffer> read_committed_batches(const Log& log, std::int64_t offset, std::int64_t max_bytes) {
+StoreResult<Buffer> read_committed_batches(const Log& log, std::int64_t offset, std::int64_t max_bytes,
+                                           std::int64_t until) {
   Buffer all;
-  while (std::ssize(all) < max_bytes) {
+  while (std::ssize(all) < max_bytes && (all.empty() || offset < until)) {
     const auto read = log.read(offset, max_bytes - std::ssize(all), all.empty(), ReadBound::kHighWatermark);
     if (!read) return unavailable(read.error().message);
     if (read->is_pending)
@@ -50,6 +48,10 @@ StoreResult<Buffer> read_committed_batches(const Log& log, std::int64_t offset, 
     }
     std::size_t sound = 0;
     for (const records::BatchView& batch : leading_batches(part)) {
+      if (offset >= until && !(all.empty() && sound == 0)) {
+        part.resize(sound);
+        break;
+      }
       // No checksum covers a batch's offset.
       if (!batch.crc_is_valid() || batch.next_offset() <= offset ||
           batch.next_offset() > log.log_end_offset() || (sound > 0 && batch.base_offset() < offset))
@@ -70,16 +72,6 @@ StoreResult<Buffer> read_committed_batches(const Log& log, std::int64_t offset, 
   // The reads may have passed over a lost segment.
   if (log.is_damaged()) return unavailable(concat(log.partition(), " waits for its repair"));
   return all;
-}
-
-StoreResult<Buffer> read_piece(ObjectStore& store, const std::string& folder, const BackupPiece& piece) {
-  constexpr std::uint32_t kMaxBytes = 256 << 20;
-  const std::string key = folder + piece.name();
-  if (piece.bytes > kMaxBytes) return corrupt(key + " is larger than 256 MiB");
-  Buffer bytes(piece.bytes);
-  if (auto done = get_exactly(store, key, 0, bytes); !done) return std::unexpected(done.error());
-  if (crc32c(bytes) != piece.crc) return corrupt(key + " has a wrong checksum");
-  return bytes;
 }
 
 }  // namespace barnabas::storage

@@ -1,6 +1,7 @@
-// The bytes of a backup's documents: a version (int16), the fields, and a CRC-32C of both. Numbers are
-// big-endian. A text, list or map begins with its count (uint32). A struct lists its fields in fields(), and
-// any change of such a list needs a new version.
+// The bytes of a backup's documents: a version (int16), the fields, and a CRC-32C of both. Since version 2,
+// the fields are compressed with zlib, and follow their size (uint32). Numbers are big-endian. A text, list
+// or map begins with its count (uint32). A struct lists its fields in fields(), and any change of such a list
+// needs a new version.
 #pragma once
 
 #include <bit>
@@ -9,13 +10,12 @@
 #include <tuple>
 #include <vector>
 
-#include "common/hashing/crc32c.h"
 #include "common/uuid.h"
 #include "storage/remote/whole_objects.h"
 
 namespace barnabas::storage::backup_codec {
 
-inline constexpr std::int16_t kVersion = 1;
+inline constexpr std::size_t kMaxDocumentBytes = 256 << 20;
 
 template <class T>
 void put(Buffer& out, const T& value) {
@@ -27,7 +27,10 @@ void put(Buffer& out, const T& value) {
   } else if constexpr (std::is_same_v<T, double>) {
     put(out, std::bit_cast<std::int64_t>(value));
   } else if constexpr (std::is_same_v<T, Uuid>) {
-    for (const std::uint8_t byte : value.bytes) out.push_back(byte);
+    out.insert(out.end(), value.bytes.begin(), value.bytes.end());
+  } else if constexpr (std::is_same_v<T, Buffer>) {
+    put(out, static_cast<std::uint32_t>(value.size()));
+    out.insert(out.end(), value.begin(), value.end());
   } else if constexpr (requires { value.has_value(); }) {
     put(out, value.has_value());
     if (value) put(out, *value);
@@ -69,8 +72,9 @@ bool take(ByteView& in, T& value) {
         typename T::key_type key{};
         if (!take(in, key) || !take(in, value[key])) return false;
       } else {
-        value.push_back(typename T::value_type());
-        if (!take(in, value.back())) return false;
+        typename T::value_type item{};
+        if (!take(in, item)) return false;
+        value.insert(value.end(), std::move(item));
       }
     }
     return true;
@@ -82,26 +86,34 @@ bool take(ByteView& in, T& value) {
   }
 }
 
-template <class Document>
-Buffer encode(const Document& document) {
+template <class T>
+Buffer fields_of(const T& value) {
   Buffer out;
-  put(out, kVersion);
-  put(out, document);
-  put(out, crc32c(out));
+  put(out, value);
   return out;
 }
 
-// Returns the bytes of the fields, after a check of the checksum and the version.
+// `name` is for messages.
+template <class T>
+StoreResult<T> from_fields(const StoreResult<Buffer>& fields, const std::string& name) {
+  if (!fields) return std::unexpected(fields.error());
+  ByteView in(*fields);
+  T value;
+  if (!take(in, value) || !in.empty()) return corrupt(name + " has other fields than its version");
+  return value;
+}
+
+Buffer seal(ByteView fields);
+// These return the fields, after a check of the checksum and the version.
+StoreResult<Buffer> unseal(ByteView document, const std::string& name);
 StoreResult<Buffer> get_fields(ObjectStore& store, const std::string& key);
+StoreResult<void> put_fields(ObjectStore& store, const std::string& key, ByteView fields);
+// For an object of unknown size, up to kMaxDocumentBytes.
+StoreResult<Buffer> get_whole(ObjectStore& store, const std::string& key);
 
 template <class Document>
 StoreResult<Document> load(ObjectStore& store, const std::string& key) {
-  const auto bytes = get_fields(store, key);
-  if (!bytes) return std::unexpected(bytes.error());
-  ByteView in(*bytes);
-  Document document;
-  if (!take(in, document) || !in.empty()) return corrupt(key + " has other fields than its version");
-  return document;
+  return from_fields<Document>(get_fields(store, key), key);
 }
 
 }  // namespace barnabas::storage::backup_codec

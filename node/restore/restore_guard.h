@@ -6,14 +6,16 @@
 #include <string>
 
 #include "common/clock.h"
+#include "node/restore/restore.h"
 #include "storage/remote/store_scan.h"
 
-namespace barnabas::apps {
+namespace barnabas::node {
 
 // For one thread. The arguments outlive the object.
 class RestoreGuard {
  public:
-  RestoreGuard(storage::ObjectStore& store, const Clock& clock) : store_(store), clock_(clock) {}
+  RestoreGuard(storage::ObjectStore& store, const Clock& clock, const PrintLine& print)
+      : store_(store), clock_(clock), print_(print) {}
 
   // Reads the heartbeats. A damaged one is an error, but the others are still read.
   storage::StoreResult<void> look();
@@ -33,10 +35,11 @@ class RestoreGuard {
 
   storage::ObjectStore& store_;
   const Clock& clock_;
+  const PrintLine& print_;
   std::map<std::string, Watched> watched_;
   std::set<std::string> listed_;  // also the keys that could not be read
   std::int64_t looked_ms_ = -1;
   std::int64_t fresh_until_ms_ = 0;  // so that not each of many topics needs a look
 };
 
-}  // namespace barnabas::apps
+}  // namespace barnabas::node

@@ -1,0 +1,13 @@
+// Reads all records of a point, without a cluster.
+#pragma once
+
+#include "node/restore/restore.h"
+
+namespace barnabas::node {
+
+// Takes the point that restore() would. Returns a sentence for each thing that is missing or damaged. Any
+// thread may call `print`, but one at a time.
+std::vector<std::string> verify_backup(storage::ObjectStore& store, RestoreChoice choice,
+                                       const PrintLine& print);
+
+}  // namespace barnabas::node
