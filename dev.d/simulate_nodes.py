@@ -20,7 +20,8 @@ LONE_BUGS = ("overtaking_batch", "uncommitted_state")  # These change the schedu
 REPEATED = 10  # Each seed that this divides runs twice.
 # A run with --check fails unless it has reached all of these.
 MECHANISMS = ("truncations", "journal_replays", "repairs", "cleanings", "snapshot_downloads", "remote_reads",
-              "added_voters", "move_to_disk", "restored_backups", "service_during_faults")
+              "added_voters", "move_to_disk", "restored_backups", "restored_points", "collected_points",
+              "restored_deletions", "service_during_faults")
 
 
 @dataclass

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "broker/tiering/backup_shares.h"
+#include "broker/tiering/leader_questions.h"
 #include "broker/tiering/leader_tasks.h"
+#include "client/admin/offsets.h"
 #include "common/logging.h"
 #include "common/resources/side_by_side.h"
 #include "controller/managers/tiered_topics.h"
@@ -94,6 +96,28 @@ bool BackupKeeping::awaits_brokers() const {
   return scope_ && scope_->brokers.size() > keeper_.draft().members.size();
 }
 
+// A full store refuses the reports, too. Partitions whose leaders do not answer keep their records.
+void BackupKeeping::ask_for_starts() {
+  const auto image = parts_.shared.metadata.get();
+  client::Leaders leaders;
+  for (const auto& [id, log] : keeper_.draft().logs) {
+    const auto topic = image->topic(id.first);
+    const auto* partition = topic ? topic->partition(id.second) : nullptr;
+    if (partition != nullptr && partition->has_leader() &&
+        partition->leader != parts_.shared.identity.node_id)
+      leaders[{topic->name, id.second}] = partition->leader;
+  }
+  if (leaders.empty()) return;
+  const auto starts =
+      client::Requester(parts_.sender, kQuestionTime).call(client::list_offsets(leaders, client::kEarliest));
+  // The question has only names, and a topic may have been replaced meanwhile.
+  if (!starts || !await_newest_image(parts_) || parts_.shared.metadata.get()->offset() != image->offset())
+    return;
+  for (const auto& [name, start] : *starts)
+    if (start && leaders.contains(name))
+      keeper_.raise_start({image->topic(name.topic)->id, name.partition}, *start);
+}
+
 // True if more is left.
 storage::StoreResult<bool> BackupKeeping::delete_expired() {
   storage::Expiry expiry{parts_.clock.wall_ms() - parts_.history_ms};
@@ -106,6 +130,7 @@ storage::StoreResult<bool> BackupKeeping::delete_expired() {
   if (keeper_.unsaved_since_ms().value_or(INT64_MAX) < expiry.from_ms) expiry.unsaved = &keeper_.draft();
   const auto listing = storage::list_backup(parts_.store, root_);
   if (!listing) return unexpected(listing.error());
+  if (!listing->points.empty() && listing->points.back().time_ms <= expiry.from_ms) ask_for_starts();
   auto keys = storage::find_expired(parts_.store, root_, *listing, expiry);
   if (!keys) return unexpected(keys.error());
   // Deletions can wait for a long time after a takeover, which is no failure here.

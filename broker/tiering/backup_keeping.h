@@ -31,6 +31,7 @@ class BackupKeeping {
   Done confirm();
   void define();
   void warn_of_shorter_history();
+  void ask_for_starts();
   storage::StoreResult<bool> delete_expired();
 
   TieringParts& parts_;

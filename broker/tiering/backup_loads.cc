@@ -57,7 +57,7 @@ class LeaderLoad {
     if (done && id.first != partition_.topic_id())
       done = download_.add_segments(name, *backup ? &**backup : nullptr);
     else if (done && partition_.rules()->log->is_tiered)
-      done = skip_tiered_part(name);
+      done = skip_tiered_part(name, *backup && !is_own() ? (*backup)->from : INT64_MAX);
     if (!done) return unexpected(done.error());
     return download_.want(id, backup->value_or(storage::BackedUpLog()));
   }
@@ -85,11 +85,12 @@ class LeaderLoad {
   storage::StorageResult<void> guard(storage::LogDownload::Change change) {
     return partition_.while_awaiting(load_.leader_epoch, change);
   }
-  storage::StoreResult<void> skip_tiered_part(const storage::RemotePartition& name) {
+  storage::StoreResult<void> skip_tiered_part(const storage::RemotePartition& name,
+                                              std::int64_t backed_up_from) {
     // The lost disk may have had the metadata, too.
     if (auto done = is_own() ? adopt_stored(parts_, name) : parts_.segments.catch_up(name); !done)
       return done;
-    const auto past = storage::newest_prefix(parts_.store, *parts_.segments.log_of(name));
+    const auto past = storage::newest_prefix(parts_.store, *parts_.segments.log_of(name), backed_up_from);
     return past && *past ? download_.skip(**past) : without_value(past);
   }
 

@@ -142,10 +142,11 @@ void ClusterBackup::back_up() {
 // The own ends are taken after all commits of the cut, so they answer its ticket at once.
 storage::KeeperNote ClusterBackup::work_as_keeper(const storage::KeeperNote& stored) {
   storage::Keeper& keeper = keeping_->keeper();
+  const std::int64_t since_ms = parts_.clock.wall_ms();
   keeping_->take_own(shares_->report());
   shares_->look(keeper.note(), &keeper.draft());
   keeping_->take_own(shares_->report());
-  keeper.cut();
+  keeper.cut(since_ms);
   has_more_ = shares_->upload(keeper.note().ticket);
   keeping_->take_own(shares_->report());
   note_outcome(keeping_->save(stored));

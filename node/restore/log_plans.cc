@@ -10,10 +10,11 @@ namespace barnabas::node {
 namespace {
 
 void plan_segments(storage::ObjectStore& store, const storage::RemotePartition& name,
-                   const storage::StoredPartition& stored, PlannedLog& log) {
+                   const storage::StoredPartition& stored, std::int64_t backed_up_from, PlannedLog& log) {
   storage::RemoteLog remote(name);
   for (const auto& event : missing_events(stored, remote)) remote.apply(event);
-  const auto past = restored_value(storage::newest_prefix(store, remote)).value_or(storage::RemotePrefix());
+  const auto past =
+      restored_value(storage::newest_prefix(store, remote, backed_up_from)).value_or(storage::RemotePrefix());
   log.start = past.start;
   log.end = std::max(past.start, past.end);
   if (stored.before_start > 0)
@@ -97,12 +98,12 @@ PlannedLog plan_log(storage::ObjectStore& store, const ChosenBackup& backup,
     plan_copied_segments(restored_value(storage::find_segments(store, name, stored ? &*stored : nullptr)),
                          name.name, log);
   else if (has_tier)
-    plan_segments(store, name, tier->second, log);
-  std::int64_t reached = has_tier && tier->second.state && !stored ? tier->second.state->end : 0;
+    plan_segments(store, name, tier->second, stored ? stored->from : INT64_MAX, log);
+  std::int64_t reached = has_tier && tier->second.state ? tier->second.state->end : 0;
   if (stored) {
     plan_runs(backup, *stored, log);
     plan_delays(backup, silent, {name.topic_id, number}, *stored, log);
-    reached = stored->reached;
+    reached = std::max(reached, stored->reached);
   } else if (backup.state.definitions.has_records) {
     log.problems.emplace_back("it has no backup yet");
   }

@@ -1,4 +1,4 @@
-// Compares the backup with the history, after the last write.
+// Compares the backup with the history.
 #pragma once
 
 #include "node/simulation/clients/workload.h"
@@ -6,7 +6,9 @@
 
 namespace barnabas::node::simulation {
 
-// Loads each log as a drill does. Throws a Setback while the backup is behind.
+// After the last write, loads each log as a drill does. Throws a Setback while the backup is behind.
 void check_backup(Disk& disk, History& history, Client& client);
+// The same for the oldest kept point and some later ones, also with the topics that were deleted since.
+void check_points(Disk& disk, History& history, const Plan& plan);
 
 }  // namespace barnabas::node::simulation

@@ -30,6 +30,18 @@ std::int64_t Ledger::deletable() const {
   return first_young;
 }
 
+std::int64_t Ledger::placed_end(Time before) const {
+  for (const auto& [offset, record] : std::views::reverse(placed_))
+    if (record->offset == offset && record->placed_at < before) return offset + 1;
+  return 0;
+}
+
+std::int64_t Ledger::first_sent_after(Time time) const {
+  for (const auto& [offset, record] : placed_)
+    if (record->made_at > time) return offset;
+  return INT64_MAX;
+}
+
 Sent& Ledger::add(Sent record) {
   record.made_at = scheduler().now();
   record.number = sent_.size();

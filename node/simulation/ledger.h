@@ -45,6 +45,10 @@ class Ledger {
 
   Cleanup cleanup() const { return cleanup_; }
   std::int64_t end() const { return placed_.empty() ? 0 : placed_.rbegin()->first + 1; }
+  // The end of the records that were acknowledged or seen before that time.
+  std::int64_t placed_end(Time before) const;
+  // The lowest offset of a record that did not exist yet at that time.
+  std::int64_t first_sent_after(Time time) const;
   // The highest log start offset that requests and settings explain.
   std::int64_t deletable() const;
   void ask_deletion(std::int64_t offset) { deletion_asked_ = std::max(deletion_asked_, offset); }

@@ -114,6 +114,7 @@ Plan::Plan(std::uint64_t own_seed) : seed(own_seed) {
   is_redundant = brokers.size() >= 3 && !dice.one_in(3);
   is_tiered = dice.one_in(brokers.size() > 1 ? 2 : 4);
   has_backup = is_tiered && seed % 2 == 1;
+  history_ms = seed % 4 == 1 ? 8000 : kWeekMs;
   disks = dice.pick({1, 1, 2});
   segment_bytes = dice.pick({1024, 1024, 4096, 20'000});
   interruption_odds = dice.pick({50, 500, 2000});
@@ -149,6 +150,7 @@ Settings Plan::settings_of(int node) const {
   settings["remote.log.storage.system.enable"] = concat(is_tiered);
   if (is_tiered) settings["barnabas.remote.url"] = "file:///store";
   if (has_backup) settings["barnabas.backup.interval.ms"] = "2000";
+  if (has_backup) settings["barnabas.backup.retention.ms"] = concat(history_ms);
   return settings;
 }
 

@@ -34,6 +34,8 @@ struct Plan {
   bool is_redundant = false;
   bool is_tiered = false;
   bool has_backup = false;
+  static constexpr std::int64_t kWeekMs = 604'800'000;
+  std::int64_t history_ms = 0;
   int disks = 1;  // of each node
   int segment_bytes = 0;
   int interruption_odds = 0;

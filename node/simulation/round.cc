@@ -244,7 +244,12 @@ class Round {
     await_whole();
     note_step("the cluster is whole");
     require_readable();
+    check_history();
     for (const auto& [partition, ledger] : history_.ledgers) ledger.check_skipped(false);
+  }
+
+  void check_history() {
+    if (plan_.has_backup) await("the points are read", [this] { check_points(store_, history_, plan_); });
   }
 
   // What the cluster must still do while faults last.
@@ -298,6 +303,7 @@ class Round {
         await("offsets are stable", [&] { inspector_.read_offset(transaction); });
     if (plan_.has_backup)
       await("the backup is complete", [this] { check_backup(store_, history_, client_); });
+    check_history();
     for (const auto& [partition, ledger] : history_.ledgers) ledger.check_skipped(true);
     for (const Refusal& refusal : history_.refusals) judge(refusal);
     await("the disks are right", [this] { inspector_.read_disks(); });

@@ -138,10 +138,20 @@ void Keeper::take(std::int32_t broker, const Report& report) {
   has_news_ |= std::exchange(news_[broker], report.news) != report.news;
 }
 
-void Keeper::cut() {
+void Keeper::raise_start(const PartitionById& id, std::int64_t start) {
+  const auto found = draft_.logs.find(id);
+  if (found == draft_.logs.end() || start <= found->second.start) return;
+  BackedUpLog& log = found->second;
+  log.start = start;
+  log.from = std::max(log.from, start);
+  std::erase_if(log.runs, [start](const Run& run) { return run.end <= start; });
+  touch();
+}
+
+void Keeper::cut(std::int64_t since_ms) {
   if (!std::exchange(has_news_, false)) return;
   if (cuts_.size() == kMaxBackupCuts) cuts_.erase(cuts_.begin() + kMaxBackupCuts / 2);
-  cuts_.push_back({++ticket_, clock_.wall_ms(), scope_, news_});
+  cuts_.push_back({++ticket_, since_ms, scope_, news_});
   for (const auto& [id, answer] : answers_)
     if (answer.commits) cuts_.back().commits[id] = answer.commits;
   young_tickets_.emplace_back(ticket_, clock_.monotonic_ms());

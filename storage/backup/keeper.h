@@ -35,8 +35,10 @@ class Keeper {
   StoreResult<void> open(FunctionRef<StoreResult<void>()> confirm);
   void define(std::shared_ptr<const BackupScope> scope);
   void take(std::int32_t broker, const Report& report);
-  // Gives out a new ticket if a report has had news.
-  void cut();
+  // Gives out a new ticket if a report has had news. No log that answers it was looked at before `since_ms`.
+  void cut(std::int64_t since_ms);
+  // For a leader whose report a full store may have refused.
+  void raise_start(const PartitionById& id, std::int64_t start);
   // Writes a point if anything has changed.
   StoreResult<void> save();
   // Forgets the topics that have left the history. Lets the leaders upload the runs again whose packs the

@@ -7,14 +7,16 @@
 
 namespace barnabas::storage {
 
-StoreResult<std::optional<RemotePrefix>> newest_prefix(ObjectStore& store, RemoteLog& remote) {
+StoreResult<std::optional<RemotePrefix>> newest_prefix(ObjectStore& store, RemoteLog& remote,
+                                                       std::int64_t backed_up_from) {
   const auto newest = remote.newest();
   const PartitionObjects objects(store, remote.partition());
   const auto state = objects.state();
   if (!state && state.error().kind != StoreError::Kind::kCorrupt) return std::unexpected(state.error());
   // New records would get the offsets of the missing ones.
   const LogState known = state.value_or(std::nullopt).value_or(LogState());
-  if (const std::int64_t end = std::max(newest ? newest->end : 0, known.start); end < known.copied_end)
+  if (const std::int64_t end = std::max(newest ? newest->end : 0, known.start);
+      end < std::min(known.copied_end, backed_up_from))
     return corrupt(
         concat("The offsets ", end, " to ", known.copied_end - 1, " of ", remote.partition().name,
                " were uploaded, but their objects are missing. Put them back. To give them up, delete ",

@@ -11,8 +11,10 @@
 namespace barnabas::storage {
 
 // The newest log that the copied segments form; without any, an empty one at the last known start, or else
-// nullopt. Aligns `remote` with it.
-StoreResult<std::optional<RemotePrefix>> newest_prefix(ObjectStore& store, RemoteLog& remote);
+// nullopt. Aligns `remote` with it. A backup has the records from `backed_up_from` on, so no later segment is
+// missed.
+StoreResult<std::optional<RemotePrefix>> newest_prefix(ObjectStore& store, RemoteLog& remote,
+                                                       std::int64_t backed_up_from = INT64_MAX);
 
 // Lets a leader's log continue after `prefix`. Aborts the transactions whose markers were not copied.
 StorageResult<void> lead_after(Log& log, const RemotePrefix& prefix, std::int32_t leader_epoch);

@@ -38,8 +38,9 @@ class MemoryStore final : public ObjectStore {
     objects.erase(key);
     return {};
   }
-  StoreResult<void> list(const std::string&, FunctionRef<void(const std::string&)> visit) override {
-    for (const auto& entry : objects) visit(entry.first);
+  StoreResult<void> list(const std::string& folder, FunctionRef<void(const std::string&)> visit) override {
+    for (const auto& entry : objects)
+      if (entry.first.starts_with(folder)) visit(entry.first);
     return {};
   }
   void cancel() override { fails_from = 0; }
