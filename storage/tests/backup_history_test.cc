@@ -13,7 +13,7 @@ class BackupHistory : public ::testing::Test, public BackupWorld {
   void rounds(int count) {
     for (int i = 0; i < count; ++i) ASSERT_TRUE(round());
   }
-  Buffer& pack_of(const Run& run) { return store.objects.at("b/" + run.series.key(run.first)); }
+  Buffer& pack_of(const storage::Run& run) { return store.objects.at("b/" + run.series.key(run.first)); }
 
   BackedLog& first = add_log();
 };

@@ -43,7 +43,8 @@ class BackupWorld {
   void restart(std::int32_t epoch_step = 1) {
     keeper.emplace(store, "b/", clock, epoch += epoch_step,
                    Keeper::Settings{2 * kRoundMs, kHistoryMs, 6 * kRoundMs});
-    report = {.writer = {0, ++token_}};
+    report = Report();
+    report.writer.token = ++token_;
     backups_.clear();
   }
   void pass(std::int64_t ms) {
