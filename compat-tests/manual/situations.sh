@@ -104,6 +104,36 @@ an_old_controller() {
   node 2 broker $voters
 }
 
+# Waits until the last point has so many offsets of orders, and the commits from before this call.
+backed_up() {
+  until barnabas storage points --config server.properties 2>&1 | grep -q "orders .* $1 offsets"; do sleep 0.1; done
+  local began=$SECONDS
+  until awk -v most=$((SECONDS - began - 1)) '$1 == "barnabas_backup_age_seconds" && $2 < most { ok = 1 } END { exit !ok }' \
+    <(curl -s localhost:9080/metrics); do sleep 0.1; done
+}
+
+a_backup() {
+  mkdir store
+  printf '%s\n' log.dirs=data remote.log.storage.system.enable=true "barnabas.remote.url=file://$PWD/store" \
+    barnabas.backup.interval.ms=200 >server.properties
+  a_group_at_offset_1 server.properties
+  backed_up 3
+}
+
+a_deleted_topic() {
+  a_backup
+  tool topics --delete --topic orders
+  until barnabas storage points --config server.properties | grep -q Deleted; do sleep 0.1; done
+}
+
+a_bad_release() {
+  a_backup
+  export RELEASED_AT
+  RELEASED_AT=$(date -u +%FT%T.%3NZ)
+  three_records orders
+  backed_up 6
+}
+
 only_the_store() {
   mkdir store
   printf '%s\n' log.dirs=data remote.log.storage.system.enable=true "barnabas.remote.url=file://$PWD/store" \
