@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from application_loads import MOST_P99_MS, RATES, ROLLING, Application
+from backup_loads import backup_bytes, backup_history, backup_requests, backup_restore
 from brokers import Broker, Failure, Kafka
 from churn import churn
 from counted import Counted
@@ -525,6 +526,12 @@ SCENARIOS = [
              fresh=True, rounds=0, family="tiered", alone=True),
     Scenario("tiered-segments", "the cost of a segment among 1,000 and 100,000 remote ones", many_segments,
              fresh=True, rounds=0, family="tiered", alone=True),
+    *(Scenario(f"backup-{name}", what, sample, fresh=True, rounds=0, family="backup", alone=True)
+      for name, what, sample in [
+          ("requests", "requests a minute: 10 kB/s in 1,000 partitions, interval 60 s", backup_requests),
+          ("bytes", "bytes uploaded for each byte written, with merging", backup_bytes),
+          ("restore", "the restore of 313 partitions from a store with latency", backup_restore),
+          ("history", "an idle broker with a history, and with ten times as much", backup_history)]),
     Scenario("proxy-produce-1mb", "through a proxy: 1 KiB records in 1 MB batches",
              produce(KIB, MB, 1_000_000), warm=True, family="proxy", proxied=True),
     Scenario("proxy-produce-16k", "through a proxy: 1 KiB records in 16 KiB batches",

@@ -1,4 +1,4 @@
-"""Installs MinIO, and the plugin with which Apache Kafka keeps its remote segments in a folder."""
+"""Installs MinIO, its client, and the plugin with which Apache Kafka keeps remote segments in a folder."""
 from pathlib import Path
 
 from harness import conda
@@ -15,6 +15,10 @@ def plugin_jar() -> Path:
 
 def install_minio() -> Path:
     return conda.install("minio-server", "2025.01.20") / "minio"
+
+
+def install_minio_client() -> Path:
+    return conda.install("minio-client", "2025.08.13.08.35.41") / "mc"
 
 
 def install_plugin() -> None:

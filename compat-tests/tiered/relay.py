@@ -1,6 +1,7 @@
 """An HTTP relay on 127.0.0.1 that injects faults between the brokers and the S3 server."""
 import contextlib
 import http.client
+import math
 import random
 import re
 import ssl
@@ -73,12 +74,17 @@ class Handler(BaseHTTPRequestHandler):
             super().handle()
 
     def forward(self, body: bytes) -> tuple[int, dict[str, str], bytes]:
+        if self.command == "PUT" and self.server.stored_bytes() + len(body) > self.server.capacity:
+            return 507, {}, b"<Error><Code>XMinioStorageFull</Code></Error>"
         with contextlib.closing(http.client.HTTPConnection(self.server.upstream, timeout=30)) as server:
             server.request(self.command, self.path, body or None, dict(self.headers))
             response = server.getresponse()
             kept = {name: value for name, value in response.getheaders()
                     if name.lower() not in ("content-length", "transfer-encoding", "connection")}
-            return response.status, kept, response.read()
+            content = response.read()
+        if response.status < 300:
+            self.server.account(self.command, self.path, len(body), len(content))
+        return response.status, kept, content
 
     def reply(self, status: int, headers: dict[str, str], body: bytes, is_cut: bool = False) -> None:
         self.send_response_only(status)
@@ -135,6 +141,22 @@ class Relay(ThreadingHTTPServer):
         self.requests: list[str] = []
         self.faults: list[Fault] = []
         self.lock = threading.Lock()
+        self.sizes: dict[str, int] = {}  # of the objects that came through the relay, by path
+        self.capacity = math.inf  # An upload that would exceed it is refused.
+        self.uploaded_bytes = self.downloaded_bytes = 0
+
+    def account(self, method: str, path: str, uploaded: int, downloaded: int) -> None:
+        with self.lock:
+            self.uploaded_bytes += uploaded
+            self.downloaded_bytes += downloaded
+            if method == "PUT":
+                self.sizes[path] = uploaded
+            elif method == "DELETE":
+                self.sizes.pop(path, None)
+
+    def stored_bytes(self) -> int:
+        with self.lock:
+            return sum(self.sizes.values())
 
     def fault(self, kind: Kind, pattern: str = "", nth: int = 0, share: float = 1) -> Fault:
         self.faults.append(Fault(kind, pattern, nth, share))
