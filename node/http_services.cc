@@ -12,10 +12,12 @@
 #include "network/http/gate.h"
 #include "node/listener_security.h"
 #include "node/network_settings.h"
+#include "node/own_backup.h"
 #include "node/own_node.h"
 #include "node/test_controls/kept_endpoint.h"
 #include "services/admin/api.h"
 #include "services/admin/cluster/sampling/watch.h"
+#include "services/backup/restores.h"
 #include "services/console/routes.h"
 #include "services/registry/service.h"
 #include "services/rest_proxy/rest_proxy.h"
@@ -122,6 +124,7 @@ Result<void, std::string> HttpServices::open_admin() {
   if (auto chosen = choose_schemas(); !chosen) return chosen;
   const auto layers = parts_.configs.layers();
   const Node& node = parts_.node;
+  const auto backup = own_backup(node);
   service_ = std::make_shared<services::Service>(services::ServiceParts{
       .sender = node.own_client(),
       .workers = workers_.get(),
@@ -131,7 +134,9 @@ Result<void, std::string> HttpServices::open_admin() {
       .history_interval = std::chrono::milliseconds(layers->integer("admin.history.interval.ms")),
       .schemas = schemas_,
       .registry_topic = layers->text("barnabas.registry.topic"),
-      .scram_keys = [this](const auto&... user) { return scram_keys_(user...); }});
+      .scram_keys = [this](const auto&... user) { return scram_keys_(user...); },
+      .backup = backup,
+      .restores = backup ? std::make_shared<services::Restores>(backup) : nullptr});
 
   http::ServerOptions options = admin_options(*layers, parts_.listeners);
   if (options.listeners.empty()) return {};
@@ -358,6 +363,7 @@ void HttpServices::stop_admin() {
 
 void HttpServices::stop_workers() {
   workers_->stop();
+  if (service_ && service_->restores) service_->restores->stop();
 }
 
 std::vector<std::string> HttpServices::registry_addresses() const {

@@ -32,6 +32,7 @@ SECTIONS = {
     "": ("Health, metrics and the console", "[Most need no login](http.md#access-rules)."),
     "/v3/clusters": ("Confluent's REST API", "The REST Proxy serves them, too."),
     "/barnabas/v1": ("Records, lag and damage", "See [records](http.md#records) and [lag](http.md#lag)."),
+    "/barnabas/v1/backup": ("The backup", "See [its rules](http.md#the-backup)."),
     "/barnabas/v1/clusters": ("State and operations", "See [their rules](http.md#state-and-operations)."),
     "/barnabas/v1/wait": ("Waiting", "See [the conditions](testing.md#waiting)."),
     "/barnabas/v1/test": ("Test controls", "See [how to enable them](testing.md#the-controls)."),

@@ -25,6 +25,10 @@ constexpr std::string_view kOfNodeStatus =
     "in_sync_count:integer! leaders_count:integer! size_bytes:int64!? usable_bytes:int64!? "
     "is_safe_to_stop:boolean! stop_risks:string[]! stop_notes:string[]!";
 constexpr std::string_view kOfNodeChange = "dry_run:boolean throttle:int64?";
+constexpr std::string_view kOfRestore =
+    "restore_id:string! topic:string! as:string! at:datetime!? dry_run:boolean! state:string! "
+    "started_at:datetime! ended_at:datetime!? omitted_lines_count:integer! lines:string[]! "
+    "problems:string[]!";
 constexpr std::string_view kOfQuota = "entity:map! values:map!";
 constexpr std::string_view kOfUser = "user_name:string! credentials:Credential[]!";
 constexpr std::string_view kOfTopicSummary =
@@ -482,6 +486,26 @@ constexpr SchemaRow kSchemas[] = {
      "group_id:string!? topic_name:string!? kind:string! is_problem:boolean! text:string!"},
     {"Timeline", "What clients have done, the oldest first.",
      "omitted_count:integer! unchecked:FailedCheck[]! data:TimelineLine[]!", true},
+    {"BackupPoint", "A state of the cluster that can be restored.",
+     "time:datetime! topics_count:integer! size_bytes:int64!"},
+    {"BackupTopic", "A topic of a point.",
+     "topic_name:string! partitions_count:integer! offsets_count:int64! size_bytes:int64! "
+     "is_complete:boolean!"},
+    {"DeletedTopic", "A deleted topic. A restore at last_time has it.",
+     "topic_name:string! last_time:datetime!"},
+    {"Backup",
+     "Some of the points_count points, the oldest first, with the one at time and its neighbors. The topics "
+     "are "
+     "those of that point. time is null if no point is early enough.",
+     "retention_ms:int64!? points_count:integer! points:BackupPoint[]! deleted_topics:DeletedTopic[]! "
+     "time:datetime!? topics:BackupTopic[]!",
+     true},
+    {"RestoreRequest",
+     "A topic, the time of its state, and its new name. Without at, it returns as it last was.",
+     "topic:string! at:scalar? as:string? dry_run:boolean"},
+    {"RestoreData", "A restore. Its state is RUNNING, DONE or FAILED.", kOfRestore},
+    {"Restore", "A restore. Its state is RUNNING, DONE or FAILED.", kOfRestore, true},
+    {"Restores", "Restores, the newest first.", "data:RestoreData[]!", true},
 };
 
 // "name:type[]!?"

@@ -129,7 +129,8 @@ const Rows& all_rows() {
           consumer_group_rows, share_group_rows, streams_group_rows, produce_rows,     record_rows,
           cluster_rows,        partition_rows,   offset_rows,        transaction_rows, setting_rows,
           subject_rows,        summary_rows,     doctor_rows,        tail_rows,        wait_rows,
-          export_rows,         import_rows,      timeline_rows,      key_hash_rows,    node_change_rows})
+          export_rows,         import_rows,      timeline_rows,      key_hash_rows,    node_change_rows,
+          backup_rows})
       std::ranges::move(rows(), std::back_inserter(all));
     return all;
   }();

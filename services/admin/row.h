@@ -50,6 +50,7 @@ const Rows& redpanda_rows();        // not in all_rows(), since only nodes have 
 const Rows& redpanda_admin_rows();  // only on the port of Redpanda's admin API
 
 Rows wait_rows();      // in waits/
+Rows backup_rows();    // in services/backup
 Rows doctor_rows();    // in services/doctor
 Rows timeline_rows();  // in services/timeline
 

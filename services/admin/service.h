@@ -27,6 +27,8 @@ class RegistryClient;
 
 namespace barnabas::services {
 
+class Backup;
+class Restores;
 namespace cluster {
 class Watch;
 }
@@ -98,6 +100,9 @@ struct ServiceParts {
   std::function<Outcome<std::vector<ClientEvent>>(std::int64_t since_ms)> client_steps = {};
   // Only in a proxy that encrypts.
   std::function<TopicEncryption(std::string_view topic)> encryption_of = {};
+  // Only in a node with an object store.
+  std::shared_ptr<Backup> backup = nullptr;
+  std::shared_ptr<Restores> restores = nullptr;
 };
 
 // Reaches its cluster through Kafka's protocol, with the rights of the node or the proxy; routes check those

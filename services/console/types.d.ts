@@ -406,3 +406,31 @@ type Refusal = { count: Int } & Record<
   | "detail",
   string
 >;
+
+interface BackupPoint {
+  time: string;
+  topics_count: number;
+  size_bytes: Int;
+}
+
+interface Backup {
+  retention_ms: Int | null;
+  points_count: number;
+  points: BackupPoint[];
+  deleted_topics: { topic_name: string; last_time: string }[];
+  time: string | null;
+  topics: { topic_name: string; partitions_count: number; offsets_count: Int; size_bytes: Int; is_complete: boolean }[];
+}
+
+interface Restore {
+  restore_id: string;
+  topic: string;
+  as: string;
+  at: string | null;
+  dry_run: boolean;
+  state: "RUNNING" | "DONE" | "FAILED";
+  started_at: string;
+  omitted_lines_count: number;
+  lines: string[];
+  problems: string[];
+}

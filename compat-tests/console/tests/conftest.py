@@ -46,7 +46,7 @@ def open_tab(browser):
             if not request.url.startswith(endpoint) or not documented.fullmatch(urlsplit(request.url).path):
                 problems.append(request.url)
 
-        contexts.append(browser.new_context(timezone_id="UTC", **options))
+        contexts.append(browser.new_context(**{"timezone_id": "UTC", **options}))
         page = contexts[-1].new_page()
         page.on("request", check)
         page.on("pageerror", lambda error: problems.append(error.stack))

@@ -88,6 +88,13 @@ const AREAS = [
     list: () => import("./views/quotas.js"),
   },
   {
+    path: "backup",
+    label: "Backup",
+    icon: "M2 3h12v3H2zM3 6v7h10V6M6.5 8.5h3",
+    list: () => import("./views/backup.js"),
+    isShown: () => !endpoint.isUserOfProxy,
+  },
+  {
     path: "proxy",
     label: "Proxy",
     icon: "M2 5h11M10.5 2.5L13 5l-2.5 2.5M14 11H3M5.5 8.5L3 11l2.5 2.5",
