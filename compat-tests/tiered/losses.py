@@ -6,12 +6,15 @@ from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 
+from confluent_kafka import Consumer, TopicPartition
+
 from harness.broker import PROGRAM, Broker
 from harness.calls import partitions
 from harness.layouts import Service
 from harness.waiting import eventually
 from tiered.health import metric
 from tiered.log import Log
+from tiered.stores import Store
 
 BACKUP = {"barnabas.backup.interval.ms": 400}
 UNTIERED = {"remote.storage.enable": "false"}
@@ -75,13 +78,36 @@ def replace_cluster(start: Callable[..., Log], layout: str, *logs: Log) -> None:
         log.service = service
 
 
-def restore(log: Log, *options: str, succeeds: bool | None = True, address: str = "") -> str:
-    done = subprocess.run([PROGRAM, "storage", "restore", "--config", log.service.brokers[0].config,
-                           "--bootstrap-server", address or log.address, *options],
+def storage(log: Log, verb: str, *options: str, succeeds: bool | None = True) -> str:
+    done = subprocess.run([PROGRAM, "storage", verb, "--config", log.service.brokers[0].config, *options],
                           capture_output=True, text=True, timeout=120, check=False)
     print(done.stdout + done.stderr)
     assert succeeds is None or (done.returncode == 0) == succeeds
     return done.stdout + done.stderr
+
+
+def restore(log: Log, *options: str, succeeds: bool | None = True, address: str = "") -> str:
+    return storage(log, "restore", "--bootstrap-server", address or log.address, *options, succeeds=succeeds)
+
+
+def committed(log: Log, offset: int | None = None) -> int:
+    """Commits `offset` first, if there is one."""
+    consumer = Consumer(log.service.of_librdkafka(group_id="app", enable_auto_commit=False))
+    try:
+        if offset is not None:
+            consumer.commit(offsets=[TopicPartition(log.name, 0, offset)], asynchronous=False)
+        return int(consumer.committed([TopicPartition(log.name, 0)], 30)[0].offset)
+    finally:
+        consumer.close()
+
+
+def is_stored(store: Store, text: bytes) -> bool:
+    def has(key: str) -> bool:
+        try:
+            return text in store.open(key).read()
+        except OSError:  # The collector was faster.
+            return False
+    return any(map(has, store.objects()))
 
 
 def topics(log: Log) -> set[str]:

@@ -21,8 +21,10 @@ struct RestoredEnds {
 
 // Gives the records to the ledger, which checks them.
 RestoredEnds restore_log(storage::ObjectStore& store, const BackupState& state,
-                         const storage::RemotePartition& name, const storage::BackedUpLog& backup,
-                         Ledger& ledger) {
+                         const storage::RemotePartition& name, storage::BackedUpLog backup, Ledger& ledger,
+                         bool has_tier = true) {
+  const std::int64_t start = backup.start;
+  if (!has_tier) backup.start = backup.from;
   storage::SimulatedFileSystem files;
   storage::FileCache descriptors(files, 100);
   storage::PendingDeletions deletions;
@@ -42,7 +44,7 @@ RestoredEnds restore_log(storage::ObjectStore& store, const BackupState& state,
   for (std::int64_t offset = log->log_start_offset();;) {
     const auto read = from_backup(log->read(offset, 50'000, true, storage::ReadBound::kLastStable));
     Ledger::Fetched fetched;
-    fetched.log_start_offset = read.log_start_offset;
+    fetched.log_start_offset = start;
     fetched.records = Payload::own(read.records.to_buffer());
     auto& aborted = fetched.aborted_transactions.emplace();
     for (const storage::AbortedTransaction& one : read.aborted) {
@@ -59,11 +61,10 @@ void check_point(storage::ObjectStore& store, const BackupState& state, History&
   const auto time_of = [](std::int64_t wall_ms) {
     return scheduler().now() - (scheduler().wall_ms() - wall_ms) * 1ms;
   };
-  for (auto [id, backup] : state.point.logs) {
+  for (const auto& [id, backup] : state.point.logs) {
     const storage::RemotePartition name{id.first, {state.point.topics.at(id.first), id.second}};
     Ledger& ledger = history.ledger({name.name.topic, id.second, id.first});
-    if (!has_tier && backup.start < backup.from) backup.start = backup.from;
-    const RestoredEnds ends = restore_log(store, state, name, backup, ledger);
+    const RestoredEnds ends = restore_log(store, state, name, backup, ledger, has_tier);
     if (times_reached("jump_clock") > 0) continue;
     const std::int64_t least =
         state.point.commits_ms == 0 ? 0 : ledger.placed_end(time_of(state.point.commits_ms - 2));
@@ -84,7 +85,8 @@ void check_points(Disk& disk, History& history, const Plan& plan) try {
     if (listing.points.empty()) continue;
     const storage::PointName* oldest = listing.at(scheduler().wall_ms() - plan.history_ms);
     if (oldest == nullptr) oldest = listing.points.data();
-    if (listing.points.front().parent_ms > 0) reach("collected_points");
+    history.first_point_ms = std::min(history.first_point_ms, listing.points.front().time_ms);
+    if (listing.points.front().time_ms > history.first_point_ms) reach("collected_points");
     std::set<std::int64_t> times{
         oldest->time_ms, std::max(oldest->time_ms, scheduler().dice().element(listing.points).time_ms)};
     for (const auto& entry : read_state(*store, cluster, listing, {}).point.deleted)

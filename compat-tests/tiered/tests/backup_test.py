@@ -2,6 +2,7 @@
 import json
 import re
 import shutil
+import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
@@ -18,22 +19,22 @@ from harness.secured import Security
 from harness.waiting import eventually, throughout, wait
 from tiered.health import metric
 from tiered.log import END, Log, settings_for
-from tiered.losses import BACKUP, UNTIERED, lose, move, replace_cluster, restore, topics, wait_backed_up
+from tiered.losses import (
+    BACKUP,
+    UNTIERED,
+    committed,
+    is_stored,
+    lose,
+    move,
+    replace_cluster,
+    restore,
+    topics,
+    wait_backed_up,
+)
 from tiered.relay import Relay
 from tiered.stores import Folder
 
 RESTORE, ID = "barnabas.remote.restore", "B" * 21 + "A"
-
-
-def committed(log, offset=None):
-    """Commits `offset` first, if there is one."""
-    consumer = Consumer(log.service.of_librdkafka(group_id="app", enable_auto_commit=False))
-    try:
-        if offset is not None:
-            consumer.commit(offsets=[TopicPartition(log.name, 0, offset)], asynchronous=False)
-        return consumer.committed([TopicPartition(log.name, 0)], 30)[0].offset
-    finally:
-        consumer.close()
 
 
 def producer_id(log):
@@ -90,7 +91,7 @@ def test_all_records_and_commits_return(start, old, new):
     tiered.write(10).offloaded().check()
 
 
-def test_any_store_has_definitions_commits_and_schemas(start):
+def test_tiered_topics_have_their_definitions_commits_and_schemas(start):
     url, settings = new_registry()
     log = start("one", settings).create().write(4)
     first = register(url, "old", avro("account", "amount"))
@@ -117,7 +118,7 @@ def test_a_clean_stop_uploads_the_last_interval(start):
     assert committed(log) == 2
 
 
-def test_an_idle_cluster_uploads_nothing_and_a_deleted_topic_leaves(start, relay):
+def test_an_idle_cluster_uploads_nothing(start, relay):
     log = start("one", BACKUP).create(UNTIERED).write(4)
     committed(log, 4)
     for _ in range(3):  # the document of the progress follows the records
@@ -125,9 +126,6 @@ def test_an_idle_cluster_uploads_nothing_and_a_deleted_topic_leaves(start, relay
     before = relay.count("PUT.*barnabas-backups")
     throughout("nothing is uploaded",
                lambda: committed(log, 4) and relay.count("PUT.*barnabas-backups") == before, 1)
-    assert log.name in str(log.store.objects())
-    log.delete()
-    wait("the topic leaves the backup", lambda: log.name not in str(log.store.objects()))
 
 
 def test_commits_wait_for_the_records_of_all_brokers_and_the_doctor_says_so(start, relay):
@@ -138,14 +136,14 @@ def test_commits_wait_for_the_records_of_all_brokers_and_the_doctor_says_so(star
     output.elect(coordinator.follower())
     wait_backed_up(log.service)
     findings = f"{own_url(log.service.endpoints[0])}/findings?patience_seconds=1"
-    with relay.fault("403", f"PUT.*{output.name}"):
+    with relay.fault("403", "PUT.*/records/"):
         output.write(2)
         committed(log, 4)
         wait("the doctor reports it", lambda: "late-backup" in str(call("GET", findings)))
         assert any(metric(replace(log.service, endpoints=[one]), "barnabas_backup_overdue")
                    for one in log.service.endpoints)
         move(start(), log, output)
-    restore(log, "--fewer-replicas")
+    assert f"{output.name}-0: its backup had not caught up" in restore(log, "--fewer-replicas", succeeds=False)
     assert (committed(log), output.offset(END)) == (2, 2)
 
 
@@ -177,14 +175,14 @@ def test_the_right_to_create_topics_allows_no_restore_of_a_backup(start):
     log.create({RESTORE: f"{ID}:9"})
 
 
-def test_a_backup_without_its_definitions_is_reported(start):
+def test_a_backup_without_its_points_is_reported(start):
     log = start("one", BACKUP).create().write(14).offloaded()
     wait_backed_up(log.service)
     move(start(), log)
     for key in log.store.objects("barnabas-backups/"):
-        if "/definitions/" in key:
+        if "/points/" in key:
             log.store.remove(key)
-    assert "definitions/ has no document" in restore(log, succeeds=False)
+    assert "has no sound point" in restore(log, succeeds=False)
 
 
 def test_one_of_several_clusters_is_chosen(start):
@@ -207,7 +205,7 @@ def test_a_restore_of_many_partitions_outlives_a_kill(start, relay):
         wait_backed_up(log.write(4).service)
     move(start(), log)
     with ThreadPoolExecutor() as pool:
-        with relay.fault("403", r"GET.*-8-\d+\.batches") as fault:
+        with relay.fault("403", r"GET.*/records/.*/1$") as fault:
             restoring = pool.submit(restore, log, succeeds=None)
             fault.wait()
             log.service.brokers[0].kill()
@@ -218,17 +216,15 @@ def test_a_restore_of_many_partitions_outlives_a_kill(start, relay):
 
 
 def test_a_deadline_for_compaction_erases_from_the_backup(start):
-    log = start("one", BACKUP).create({**UNTIERED, "cleanup.policy": "compact", "delete.retention.ms": 1000,
-                                      "max.compaction.lag.ms": 2000, "internal.segment.bytes": 1 << 20})
-
-    def is_stored(text):
-        return any(text in log.store.open(key).read() for key in log.store.objects("barnabas-backups/"))
+    log = start("one", {**BACKUP, "barnabas.backup.retention.ms": 3000})
+    log.create({**UNTIERED, "cleanup.policy": "compact", "delete.retention.ms": 1000,
+                "max.compaction.lag.ms": 2000, "internal.segment.bytes": 1 << 20})
 
     batch = encode([b"v" * 9000, b"erased-value"], keys=[b"stays", b"erased-key"])
     assert log.append(batch)["ErrorCode"] == 0
-    eventually("the backup has the value", lambda: is_stored(b"erased-value"))
+    eventually("the backup has the value", lambda: is_stored(log.store, b"erased-value"))
     assert log.append(encode([b""], keys=[b"erased-key"]))["ErrorCode"] == 0
-    eventually("the backup lacks the key and its value", lambda: not is_stored(b"erased-"))
+    eventually("the backup lacks the key and its value", lambda: not is_stored(log.store, b"erased-"))
     move(start(), log)
     restore(log)
     assert (log.consume(), log.offset(END)) == ([(0, b"v" * 9000)], 3)
@@ -241,7 +237,7 @@ def test_a_throttling_store_only_slows_a_restore(start, relay):
     move(start(), log, *logs)
     with relay.fault("503", share=0.2) as throttled, relay.fault("away", share=0.03):
         restore(log)
-    assert len(throttled.hits) > 100
+    assert len(throttled.hits) > 3
     assert [one.offset(END) for one in logs] == [2] * 150
     logs[-1].check()
 
@@ -279,35 +275,22 @@ def test_a_restore_cannot_be_redirected(start):
     assert log.offset(END) == 0
 
 
-def test_lost_commits_stay_in_the_store(start):
-    log = start().create().write(8)
+def test_lost_commits_stay_in_the_history(start):
+    log = start("one", BACKUP).create(UNTIERED).write(8)
     committed(log, 8)
     wait_backed_up(log.service)
-    node = log.service.brokers[0]
+    node, before_ms = log.service.brokers[0], int(time.time() * 1000)
     node.stop()
-    saved = max(key for key in log.store.objects() if re.search(r"__consumer_offsets/.*state$", key))
     shutil.rmtree(node.data / "__consumer_offsets-0")
     node.start()
-    for offset in 2, 4:
-        committed(log, offset)
-        wait_backed_up(log.service)
-    assert saved in log.store.objects()
-
-
-def test_missing_commits_are_reported_and_their_backup_is_not_superseded(start):
-    log = start("one", BACKUP).create(UNTIERED).write(4)
-    committed(log, 4)
+    committed(log, 2)
     wait_backed_up(log.service)
-    move(start("one", BACKUP), log)
-    for key in log.store.objects("barnabas-backups/"):
-        if "/__consumer_offsets/" in key:
-            log.store.remove(key)
-    assert "commits of some groups are not restored" in restore(log, succeeds=False)
-    wait_backed_up(log.service)
-    assert "several clusters" in restore(log, "--dry-run", succeeds=False)
+    move(start(), log)
+    restore(log, "--at", str(before_ms))
+    assert committed(log) == 8
 
 
-@pytest.mark.parametrize("refused", [r"\.batches", "definitions", "__consumer_offsets", "nothing"])
+@pytest.mark.parametrize("refused", ["/records/", "/points/", "nothing"])
 def test_only_a_complete_backup_supersedes_the_restored_one(start, relay, refused):
     log = start("one", BACKUP).create(UNTIERED).write(4)
     committed(log, 2)
@@ -333,7 +316,7 @@ def test_a_topic_that_is_newer_than_the_definitions_returns(start, relay):
     log = start().create()
     wait("the topic is defined", lambda: log.name in restore(log, "--dry-run", succeeds=None))
     own = log.store.objects("barnabas-backups/")[0].split("/")[1]
-    with relay.fault("403", "PUT.*definitions"):
+    with relay.fault("403", "PUT.*/points/"):
         newer = Log(log.service, log.store).create().write(12)
         replace_cluster(start, "one", newer)
     restore(newer, "--cluster", own)

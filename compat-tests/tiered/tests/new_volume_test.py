@@ -36,7 +36,7 @@ def test_a_new_volume_is_written(tmp_path, store, content):
         (store.root / name).mkdir(0o700)
     with container(tmp_path, store) as node:
         assert store.root.stat().st_uid == node.settings["log.dirs"].stat().st_uid == 1000
-        node.tool("topics --create --topic events")
+        node.tool("topics --create --topic events --config remote.storage.enable=true")
         wait("the store has a backup", lambda: store.objects("barnabas-backups/"))
 
 

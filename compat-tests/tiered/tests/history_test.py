@@ -1,0 +1,291 @@
+"""The backup keeps what a mistake has destroyed, and `barnabas storage restore` brings it into the running cluster."""
+import re
+import shutil
+import tarfile
+import time
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+from confluent_kafka import ShareConsumer
+
+from harness.nodes import start_all
+from harness.waiting import eventually, throughout, wait
+from tiered.log import END, START, Log, value_at
+from tiered.losses import BACKUP, UNTIERED, committed, is_stored, move, restore, storage, topics, wait_backed_up
+from tiered.stores import Folder
+
+SHORT = {**BACKUP, "barnabas.backup.retention.ms": 1000}
+KINDS = pytest.mark.parametrize("configs", [UNTIERED, {}], ids=["untiered", "tiered"])
+
+
+def backed_up_now(log):
+    wait_backed_up(log.service)
+    return datetime.now(UTC).isoformat(timespec="milliseconds")
+
+
+def beside(log, name):
+    other = Log(log.service, log.store, name)
+    other.written = dict(log.written)
+    return other
+
+
+@KINDS
+@pytest.mark.parametrize("layout", [pytest.param("one", marks=pytest.mark.quick), "three"])
+def test_a_deleted_topic_returns_with_its_commits(start, layout, configs):
+    log = start(layout, BACKUP).create(configs).write(24)
+    other = Log(log.service, log.store).create(UNTIERED).write(2)
+    if not configs:
+        log.offloaded()
+    log.delete_before(3)
+    committed(log, 8)
+    wait_backed_up(log.service)
+    assert "--as" in restore(log, "--topic", log.name, succeeds=False)
+    log.delete()
+    wait("the list has it", lambda: re.search(f"(?s)Deleted topics.*{log.name}", storage(log, "points")))
+    other.write(2)
+    for _ in range(2):
+        restore(log, "--topic", log.name)
+    assert committed(log) == 8
+    log.write(2).check(3)
+    other.check()
+
+
+def test_deleted_topics_return_each_from_its_last_point(start):
+    first = start("one", BACKUP).create(UNTIERED).write(2)
+    second = Log(first.service, first.store).create(UNTIERED)
+    for log in first, second:
+        wait_backed_up(log.write(2).service)
+        log.delete()
+        wait_backed_up(log.service)
+    restore(first, "--topic", first.name, "--topic", second.name)
+    first.check()
+    second.check()
+
+
+@KINDS
+def test_an_earlier_state_returns_beside_the_living_topic(start, configs):
+    log = start("one", BACKUP).create(configs).write(24)
+    committed(log, 4)
+    before, past = backed_up_now(log), beside(log, "past")
+    log.write(20).delete_before(32)
+    committed(log, 40)
+    wait_backed_up(log.service)
+    restore(log, "--topic", log.name, "--at", before, "--as", past.name)
+    past.check()
+    log.check(32)
+    assert (committed(log), committed(past) < 0) == (40, True)
+    assert "another topic" in restore(log, "--topic", log.name, "--as", past.name, "--at", backed_up_now(log),
+                                      succeeds=False)
+    assert "no point" in restore(log, "--topic", log.name, "--at", "2020-01-01T00:00:00Z", succeeds=False)
+    assert "zone" in restore(log, "--at", "yesterday", succeeds=False)
+
+
+def test_a_whole_cluster_returns_as_of_a_time(start):
+    log = start("three", BACKUP).create(UNTIERED).write(4)
+    tiered = Log(log.service, log.store).create().write(24).offloaded()
+    committed(log, 2)
+    before, wanted = backed_up_now(log), [beside(one, one.name) for one in (log, tiered)]
+    log.delete()
+    tiered.write(20).offloaded().delete_before(30)
+    Log(log.service, log.store).create(UNTIERED)
+    wait_backed_up(log.service)
+    move(start("three", BACKUP), *wanted)
+    restore(wanted[0], "--at", before)
+    assert (topics(wanted[0]), committed(wanted[0])) == ({log.name, tiered.name}, 2)
+    wanted[0].check()
+    wanted[1].write(10).check()
+
+
+def test_a_start_on_older_disks_keeps_the_later_points(start, tmp_path):
+    log = start("one", BACKUP).create(UNTIERED).write(4)
+    node = log.service.brokers[0]
+    wait_backed_up(log.service)
+    node.stop()
+    shutil.copytree(node.data, tmp_path / "older")
+    node.start()
+    newer = Log(log.service, log.store).create(UNTIERED).write(6)
+    lost = beside(log.write(4), "lost")
+    before = backed_up_now(log)
+    assert "older disks" not in storage(log, "points")
+    node.stop()
+    shutil.rmtree(node.data)
+    shutil.copytree(tmp_path / "older", node.data)
+    node.start()
+    eventually("the list shows it", lambda: "started on older disks" in storage(log, "points"))
+    restore(log, "--topic", newer.name)
+    restore(log, "--topic", log.name, "--at", before, "--as", lost.name)
+    newer.check()
+    lost.check()
+    assert log.offset(END) == 4
+
+
+@KINDS
+@pytest.mark.parametrize("layout", ["one", "three"])
+def test_deleted_records_leave_the_store_after_the_history(start, tmp_path, layout, configs):
+    log = start(layout, SHORT, Folder(tmp_path / "store")).create(configs).write(44)
+    neighbor = Log(log.service, log.store).create(UNTIERED).write(2)
+    wait_backed_up(log.service)
+    log.delete_before(20)
+    eventually("the records leave", lambda: not is_stored(log.store, value_at(12)))
+    assert is_stored(log.store, value_at(42))
+    log.delete()
+    eventually("the topic leaves", lambda: not is_stored(log.store, value_at(42)) and not log.store.objects(log.name))
+    eventually("one point is left", lambda: sum("/points/" in key for key in log.store.objects()) == 1)
+    move(start(layout, store=log.store), neighbor)
+    restore(neighbor)
+    neighbor.check()
+
+
+def test_a_shorter_history_says_what_it_will_delete(start):
+    log = start("one", BACKUP).create(UNTIERED).write(4)
+    wait_backed_up(log.service)
+    log.delete()
+    wait_backed_up(log.service)
+    named = f"deleted topics: {log.name}"
+    assert named in storage(log, "points", "--override", "barnabas.backup.retention.ms=0")
+    node = log.service.brokers[0]
+    for history, interval in (0, 60_000), (3_600_000, 400):
+        node.stop()
+        node.change({"barnabas.backup.retention.ms": history, "barnabas.backup.interval.ms": interval})
+        node.start()
+        wait("the log says so", lambda: named in node.log())
+    restore(log, "--topic", log.name)
+    log.check()
+
+
+@KINDS
+@pytest.mark.parametrize("way", ["empty node", "command"])
+def test_the_only_replica_of_a_partition_is_lost(start, way, configs):
+    log = start("three", BACKUP).create(configs, 3)
+    for number in range(3):
+        log.service.tool("reassign-partitions", "--execute", "--reassignment-json-file", "/dev/stdin", stdin=(
+            f'{{"version":1,"partitions":[{{"topic":"{log.name}","partition":{number},"replicas":[{3 - number}]}}]}}'))
+    logs = [Log(log.service, log.store, log.name, number) for number in range(3)]
+    eventually("each has one replica", lambda: all(len(one.state()["ReplicaNodes"]) == 1 for one in logs))
+    for one in logs:
+        one.write(14)
+    wait_backed_up(log.service)
+    node = log.service.brokers[2]
+    node.kill()
+    shutil.rmtree(node.data)
+    logs[1].write(2)
+    if way == "command":
+        eventually("it has no leader", lambda: log.state()["LeaderId"] < 0)
+        assert "--force" in restore(log, "--topic", log.name, succeeds=False)
+        restore(log, "--topic", log.name, "--force", succeeds=None)
+    else:
+        start_all([node])
+    for one in logs:
+        one.write(2).check()
+    assert logs[0].offset(END) == 16
+
+
+def test_a_share_group_continues_with_its_waiting_records(start):
+    log = start("one", BACKUP).create(UNTIERED).write(20)
+    log.service.tool("share-groups", "--group", "jobs", "--topic", log.name, "--reset-offsets", "--to-offset", 6,
+                     "--execute")
+    wait_backed_up(log.service)
+    move(start(), log)
+    assert "share group jobs" in restore(log)
+    consumer, offsets = ShareConsumer(log.service.of_librdkafka(group_id="jobs")), []
+    consumer.subscribe([log.name])
+    wait("the records come", lambda: offsets.extend(one.offset() for one in consumer.poll(1)) or len(offsets) >= 14)
+    consumer.close()
+    assert sorted(offsets) == list(range(6, 20))
+
+
+@pytest.mark.quick
+def test_a_flipped_bit_costs_one_batch_and_is_named(start, tmp_path):
+    log = start("one", BACKUP, Folder(tmp_path / "store")).create(UNTIERED).write(10)
+    wait_backed_up(log.service)
+    assert "Read 10 records" in storage(log, "verify")
+    move(start(store=log.store), log)
+    pack = next(log.store.root / key for key in log.store.objects() if value_at(4) in log.store.open(key).read())
+    content = bytearray(pack.read_bytes())
+    content[content.index(value_at(4))] ^= 1
+    pack.write_bytes(content)
+    assert f"{log.name}-0 lacks the offsets 4 to 5" in storage(log, "verify", succeeds=False)
+    assert "between the offsets 4 and 5" in restore(log, succeeds=False)
+    del log.written[4], log.written[5]
+    log.check()
+
+
+def test_a_broker_that_could_not_reach_the_store_is_named(start, tmp_path):
+    log = start("three", BACKUP, Folder(tmp_path / "store")).create(UNTIERED).write(4)
+    other = Log(log.service, log.store).create(UNTIERED)
+    cut_off = Log(log.service, log.store, "__remote_log_metadata")
+    eventually("the cluster has its id", cut_off.leader)
+    node = cut_off.follower()
+    wait_backed_up(log.service)
+    node.stop()
+    node.change({"barnabas.remote.url": Folder(tmp_path / "other").root.as_uri()})
+    node.start()
+    log.wait_in_sync()
+    log.elect(node)
+    log.write(2)
+    other.elect(next(one for one in log.service.brokers if one is not node))
+    other.write(2)
+    log.service.brokers.sort(key=lambda one: one is node)  # for the settings of the command
+    eventually("the partition is named",
+               lambda: f"{log.name}-0: records from offset 4" in restore(log, "--dry-run", succeeds=None))
+    restore(log, "--dry-run", succeeds=False)
+    restore(log, "--dry-run", "--topic", other.name)
+
+
+def test_without_a_backup_only_tiered_topics_reach_the_store(start):
+    log = start().create(UNTIERED).write(4)
+    committed(log, 2)
+    throughout("the store stays empty", lambda: not log.store.objects(), 1)
+    tiered = Log(log.service, log.store).create().write(12).offloaded()
+    committed(tiered, 4)
+    wait_backed_up(log.service)
+    move(start(), log, tiered)
+    assert log.name not in restore(log)
+    assert (topics(log), committed(tiered)) == ({tiered.name}, 4)
+
+
+def released(folder):
+    """The store and the disk of a node of version 0.3.0."""
+    with tarfile.open(Path(__file__).parents[1] / "released/backup-0.3.0.tar.gz") as archive:
+        archive.extractall(folder, filter="data")
+    return Folder(folder / "store")
+
+
+def check_released(service, store):
+    for name, first, end in ("plain", 2, 12), ("tiered", 0, 24):
+        log = Log(service, store, name)
+        assert (log.offset(START), log.consume()) == (first, [(at, value_at(at)) for at in range(first, end)])
+    assert committed(Log(service, store, "plain")) == 8
+
+
+@pytest.mark.quick
+def test_a_backup_of_the_last_release_restores(start, tmp_path):
+    log = start(store=released(tmp_path))
+    assert "Read 36 records" in storage(log, "verify")
+    restore(log)
+    check_released(log.service, log.store)
+
+
+def test_an_upgraded_cluster_can_be_restored_at_every_moment(start, tmp_path, bucket, relay):
+    folder = released(tmp_path)
+    for key in folder.objects():
+        bucket.put(key, folder.open(key).read())
+    log = start("one", SHORT)
+    node = log.service.brokers[0]
+    node.stop()
+    shutil.rmtree(node.data)
+    shutil.copytree(tmp_path / "data", node.data)
+    with relay.fault("403", "PUT.*/records/") as fault:
+        node.start()
+        fault.wait()
+        eventually("it has a point", lambda: "/points/" in str(bucket.objects()))
+        for key in bucket.objects("barnabas-takeover"):  # The disk is at another path.
+            bucket.remove(key)
+        time.sleep(5)  # The collector runs.
+        drill = start().service
+        restore(Log(drill, bucket), "--drill", succeeds=False)  # It knows that the point is behind.
+        check_released(drill, bucket)
+        drill.stop()
+    eventually("the first format leaves", lambda: ".batches" not in str(bucket.objects()))
+    assert "Read 34 records" in storage(log, "verify", "--cluster", folder.objects("barnabas-backups/")[0].split("/")[1])
