@@ -120,13 +120,16 @@ void BackupKeeping::ask_for_starts() {
 
 // True if more is left.
 storage::StoreResult<bool> BackupKeeping::delete_expired() {
-  storage::Expiry expiry{parts_.clock.wall_ms() - parts_.history_ms};
-  parts_.shared.metadata.get()->for_each_config(
-      [&](const controller::ConfigResource&, const controller::ConfigMap& own) {
-        if (const auto restored = controller::RestoredTopic::in(own);
-            restored && restored->source && restored->source->cluster == cluster_)
-          expiry.from_ms = std::min(expiry.from_ms, restored->source->point_ms);
-      });
+  storage::Expiry expiry{parts_.clock.wall_ms() - parts_.history_ms, nullptr, parts_.history_ms};
+  // A running restore keeps its point, but an abandoned one must not stop the collector.
+  const std::int64_t earliest_ms = expiry.from_ms - std::min(parts_.history_ms, kLongestCollectionPauseMs);
+  parts_.shared.metadata.get()->for_each_config([&](const controller::ConfigResource&,
+                                                    const controller::ConfigMap& own) {
+    if (const auto restored = controller::RestoredTopic::in(own); restored && restored->source &&
+                                                                  restored->source->cluster == cluster_ &&
+                                                                  restored->source->point_ms >= earliest_ms)
+      expiry.from_ms = std::min(expiry.from_ms, restored->source->point_ms);
+  });
   if (keeper_.unsaved_since_ms().value_or(INT64_MAX) < expiry.from_ms) expiry.unsaved = &keeper_.draft();
   const auto listing = storage::list_backup(parts_.store, root_);
   if (!listing) return unexpected(listing.error());
@@ -153,7 +156,8 @@ storage::StoreResult<bool> BackupKeeping::delete_expired() {
       if (!outcome) return unexpected(outcome.error());
     left -= outcomes.size();
   }
-  return keys->size() > kDeletedInRound;
+  // The next review finds what a full store has given up.
+  return keys->size() > kDeletedInRound || expiry.unsaved != nullptr;
 }
 
 void BackupKeeping::collect() {

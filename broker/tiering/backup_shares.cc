@@ -75,14 +75,16 @@ bool BackupShares::add_shares(const storage::KeeperNote& note, const storage::Po
 // True for news. A failure counts, so that the keeper notices a partition that does not answer.
 bool BackupShares::look_at(Share& share, const controller::MetadataImage& image, const BackupChoice& choice) {
   const storage::Log& log = share.partition->log();
-  const std::int64_t end = log.high_watermark();
+  // Records with acks=1 are acknowledged above the high watermark.
+  const std::int64_t end = log.log_end_offset();
   storage::StoreResult<bool> has_news =
       storage::unavailable(concat(log.partition(), " waits for its followers"));
   if (share.records)
-    has_news = share.records->look();
-  else if (end >= share.first_end)
+    has_news = share.records->look(log.config()->is_tiered ? parts_.segments.log_of(remote_name(log)).get()
+                                                           : nullptr);
+  else if (log.high_watermark() >= share.first_end)
     has_news = share.commits->read(log, image, choice, [&] { return parts_.is_running && share.is_led(); });
-  share.end = has_news ? std::optional(std::max(share.first_end, end)) : std::nullopt;
+  share.end = has_news ? std::optional(end) : std::nullopt;
   if (!has_news) rounds_.on_failure(has_news.error());
   return has_news.value_or(true);
 }

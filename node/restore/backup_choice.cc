@@ -74,7 +74,7 @@ class BackupChooser {
     }
     chosen.listing = std::move(listings_.at(id));
     chosen.state = std::move(states_.at(id));
-    pass_over_cut_points(chosen);
+    if (!chosen.is_own) pass_over_cut_points(chosen);
     chosen.problems.insert(chosen.problems.end(), chosen.state.problems.begin(), chosen.state.problems.end());
     return chosen;
   }
@@ -120,16 +120,26 @@ class BackupChooser {
     BackupState state = read_state(store_, id, listings_.at(id), choice_.at_ms);
     if (choice_.at_ms || choice_.topics.size() != 1) return state;
     const std::string& name = *choice_.topics.begin();
-    std::int64_t deleted_ms = 0;
+    std::set<std::int64_t, std::greater<>> last_times;
     for (const auto& [topic_id, topic] : state.point.deleted)
-      if (topic.name == name) deleted_ms = std::max(deleted_ms, topic.deleted_ms);
-    if (deleted_ms == 0) return state;
-    const auto defined = state.definitions.topics.find(name);
-    // A client may have created the topic again, which the operator has deleted just now.
-    if (defined == state.definitions.topics.end())
-      return read_state(store_, id, listings_.at(id), deleted_ms - 1);
-    print_(concat("An earlier topic ", name, " was deleted. To get that one, add --at ",
-                  services::format_time(deleted_ms - 1), '.'));
+      if (topic.name == name) last_times.insert(topic.deleted_ms - 1);
+    bool is_found = state.definitions.topics.contains(name);
+    for (const std::int64_t time_ms : last_times) {
+      if (is_found) {  // A client may have created the topic again.
+        print_(concat("An earlier topic ", name, " was deleted. To get that one, add --at ",
+                      services::format_time(time_ms), '.'));
+        continue;
+      }
+      BackupState last = read_state(store_, id, listings_.at(id), time_ms);
+      const auto defined = last.definitions.topics.find(name);
+      is_found = defined != last.definitions.topics.end() &&
+                 !defined->second.configs.contains(controller::kRestoredTopic);
+      if (!is_found) continue;
+      print_(concat("Topic ", name, " was deleted after the point of ",
+                    services::format_time(last.point_ms()),
+                    ". Any records that it got in between are lost."));
+      state = std::move(last);
+    }
     return state;
   }
 
@@ -242,6 +252,7 @@ class BackupChooser {
         chosen.problems.push_back(text);
       else
         print_(text);
+      chosen.lacks_last_packs = true;
       chosen.state = std::move(earlier);
       return;
     }

@@ -7,8 +7,9 @@
 namespace barnabas::node {
 
 struct ChosenBackup {
-  BackupState state;    // of no backup if only tiered topics are left
-  bool is_own = false;  // The cluster that gets the topics has written it.
+  BackupState state;              // of no backup if only tiered topics are left
+  bool is_own = false;            // The cluster that gets the topics has written it.
+  bool lacks_last_packs = false;  // so the point is an earlier one
   storage::BackupListing listing = {};
   std::set<Uuid> known_topics = {};  // in any backup of the store
   // The topics of a restore of all at a time of the own backup. Each needs a restore of its own.

@@ -41,24 +41,6 @@ class LeaderWatch {
     }
   }
 
-  // Leaders put fillers in the place of batches that they could not read, and report them as lost.
-  void note_losses() {
-    std::set<std::string> served, losses;
-    for (const PlannedTopic& topic : plan_.topics)
-      if (topic.stage == Stage::kServed) served.insert(topic.wanted.name);
-    if (served.empty()) return;
-    for (const client::Node& node : client_.call(client::find_brokers()).nodes)
-      for (const auto& one :
-           client_.call(client::describe_cluster({.with_observations = true}, client::node(node.id))).damages)
-        if (served.contains(one.topic) &&
-            one.state == static_cast<std::int8_t>(broker::ReplicaDamage::State::kLost))
-          losses.insert(concat(one.topic, '-', one.partition, " lacks records between the offsets ",
-                               one.first_offset, " and ", one.last_offset,
-                               ", which are damaged or missing in the backup. All others "
-                               "are restored. barnabas storage verify names the objects."));
-    plan_.problems.insert(plan_.problems.end(), losses.begin(), losses.end());
-  }
-
  private:
   using Stage = PlannedTopic::Stage;
 
@@ -122,9 +104,28 @@ class LeaderWatch {
 
 void await_leaders(RestoreClient& client, RestorePlan& plan, const PrintLine& print,
                    FunctionRef<void(PlannedTopic&)> finish) {
-  LeaderWatch watch(client, plan, print, finish);
-  watch.await_leaders();
-  watch.note_losses();
+  LeaderWatch(client, plan, print, finish).await_leaders();
+}
+
+bool note_losses(RestoreClient& client, RestorePlan& plan) {
+  std::set<std::string> served, losses;
+  for (const PlannedTopic& topic : plan.topics)
+    if (topic.stage == PlannedTopic::Stage::kServed) served.insert(topic.wanted.name);
+  if (served.empty()) return true;
+  for (const client::Node& node : client.call(client::find_brokers()).nodes) {
+    const auto observed =
+        client.call(client::describe_cluster({.with_observations = true}, client::node(node.id)));
+    if (observed.software_version.empty()) return false;
+    for (const auto& one : observed.damages)
+      if (served.contains(one.topic) &&
+          one.state == static_cast<std::int8_t>(broker::ReplicaDamage::State::kLost))
+        losses.insert(concat(one.topic, '-', one.partition, " lacks records between the offsets ",
+                             one.first_offset, " and ", one.last_offset,
+                             ", which are damaged or missing in the backup. All others "
+                             "are restored. barnabas storage verify names the objects."));
+  }
+  plan.problems.insert(plan.problems.end(), losses.begin(), losses.end());
+  return true;
 }
 
 }  // namespace barnabas::node

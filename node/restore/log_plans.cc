@@ -33,14 +33,19 @@ void plan_segments(storage::ObjectStore& store, const storage::RemotePartition& 
       if (entry.transaction_first_offset >= 0) log.open[entry.producer_id] = entry.transaction_first_offset;
 }
 
-// A copy cannot leave a gap for later, as a tiered log can.
-void plan_copied_segments(const storage::StoredSegments& stored, const TopicPartition& name,
-                          PlannedLog& log) {
+void plan_copied_segments(const storage::StoredSegments& stored, PlannedLog& log) {
+  const auto reach = [&log](std::int64_t offset) {
+    if (log.end < offset)
+      log.problems.push_back(
+          concat("the store lacks the segments with the offsets ", log.end, " to ", offset - 1));
+    log.end = std::max(log.end, offset);
+  };
   log.start = log.end = stored.start;
-  for (const storage::RemoteSegment& segment : stored.segments)
-    if (segment.start <= log.end) log.end = std::min(segment.end, stored.end);
-  if (log.end < stored.end)
-    throw RestoreFailure(concat("The store lacks the segment of ", name, " with offset ", log.end, '.'));
+  for (const storage::RemoteSegment& segment : stored.segments) {
+    reach(segment.start);
+    log.end = std::min(segment.end, stored.end);
+  }
+  reach(stored.end);
 }
 
 void plan_runs(const ChosenBackup& backup, const storage::BackedUpLog& stored, PlannedLog& log) {
@@ -90,13 +95,14 @@ PlannedLog plan_log(storage::ObjectStore& store, const ChosenBackup& backup,
                     const std::map<std::int32_t, std::int64_t>& silent, const PlannedTopic& topic,
                     std::int32_t number) try {
   PlannedLog log;
+  log.is_planned = true;
   const storage::RemotePartition name{topic.stored.id, {topic.stored.name, number}};
   const auto stored = backup.state.log(store, name);
   const auto tier = topic.stored.partitions.find(number);
   const bool has_tier = tier != topic.stored.partitions.end();
   if (topic.way != PlannedTopic::Way::kTakeOver && topic.is_tiered)
     plan_copied_segments(restored_value(storage::find_segments(store, name, stored ? &*stored : nullptr)),
-                         name.name, log);
+                         log);
   else if (has_tier)
     plan_segments(store, name, tier->second, stored ? stored->from : INT64_MAX, log);
   std::int64_t reached = has_tier && tier->second.state ? tier->second.state->end : 0;
@@ -114,6 +120,8 @@ PlannedLog plan_log(storage::ObjectStore& store, const ChosenBackup& backup,
     range += concat("; any records from offset ", log.end, " on were never uploaded");
   }
   if (stored && stored->reached == 0) range += "; last upload at " + services::format_time(stored->as_of_ms);
+  if (topic.way == PlannedTopic::Way::kRefill)
+    range += concat("; any records from offset ", log.end, " on are lost");
   log.lines.push_back(log.end == 0 ? "no records in the store; the log begins again at offset 0" : range);
   for (const auto& [producer, offset] : log.open)
     log.lines.push_back(concat("the transaction of producer ", producer, " from offset ", offset,

@@ -9,11 +9,13 @@
 #include "common/resources/side_by_side.h"
 #include "controller/managers/restore_marks.h"
 #include "controller/managers/topic_name.h"
+#include "coordinators/internal_topics.h"
 #include "node/restore/copy_ids.h"
 #include "node/restore/leader_watch.h"
 #include "node/restore/restore_guard.h"
 #include "node/restore/restore_state.h"
 #include "node/restore/tier_takeover.h"
+#include "node/restore/verify.h"
 #include "storage/remote/ownership.h"
 
 namespace barnabas::node {
@@ -50,6 +52,8 @@ class RestoreRun {
     for (PlannedTopic& topic : plan_.topics)
       if (topic.way != Way::kRefill) plan_.try_for(topic, [&] { begin_loading(topic); });
     await_leaders(client_, plan_, print_, [this](PlannedTopic& topic) { finish(topic); });
+    // A proxy hides what the brokers report.
+    if (!note_losses(client_, plan_)) verify_plan(store_, plan_, print_);
     restore_commits(client_, plan_, print_);
     print_holds(client_, plan_, print_);
     const bool has_begun =
@@ -109,6 +113,13 @@ class RestoreRun {
     for (const client::Partition& one : client_.topic(topic.stored.name).partitions) {
       if (one.leader >= 0) continue;
       const TopicPartition name{topic.stored.name, one.index};
+      for (const std::int32_t replica : one.replicas)
+        if (std::ranges::count(brokers_, replica, &client::Node::id) > 0 &&
+            one.replicas.size() <= static_cast<std::size_t>(*topic.wanted.replication_factor))
+          throw RestoreFailure(
+              concat(name, " still has a replica on broker ", replica,
+                     ", which may lack records that the backup has. Restore the "
+                     "topic beside it with --as, and then let that replica lead with an unclean election."));
       if (!choice_.is_forced)
         throw RestoreFailure(
             concat(name, " has no leader, and broker ", one.replicas.at(0),
@@ -128,6 +139,8 @@ class RestoreRun {
           return storage::unavailable(concat(name, ": ", outcome.error().to_string()));
       return {};
     });
+    // The election does not end the move, and the lost replicas would count as missing.
+    for (const auto& entry : client_.call(client::alter_reassignments(moves))) restored_value(entry.second);
     topic.stage = Stage::kEnded;
   }
 
@@ -239,6 +252,10 @@ class RestoreRun {
   }
 
   void finish(PlannedTopic& topic) {
+    if (topic.stage == Stage::kEnded && choice_.new_name && !choice_.at_ms)
+      throw RestoreFailure(concat("Topic ", topic.wanted.name,
+                                  " is already a complete copy of that point. For the "
+                                  "newest one, delete it, or choose another name."));
     if (topic.stage == Stage::kLoading && topic.setting.source) {
       if (topic.wanted.name == plan_.definitions().schemas_topic && !choice_.new_name)
         skip_schema_ids(client_, store_, plan_.state(), topic.stored);
@@ -279,6 +296,8 @@ std::string absence_in_words(const RestoreChoice& choice, const std::string& nam
 std::vector<std::string> restore(storage::ObjectStore& store, client::Sender* cluster,
                                  const RestoreChoice& choice, const PrintLine& print) {
   if (choice.new_name && choice.topics.size() != 1) return {"A new name needs exactly one topic."};
+  if (choice.new_name && (is_internal_topic(*choice.new_name) || choice.new_name == kRemoteLogMetadataTopic))
+    return {concat("The cluster needs the name ", *choice.new_name, " for itself.")};
   const SystemClock clock;
   RestoreGuard guard(store, clock, print);
   (void)guard.look();  // the later looks report a failure

@@ -9,6 +9,7 @@
 #include "node/restore/copy_ids.h"
 #include "node/restore/log_plans.h"
 #include "services/admin/time_text.h"
+#include "storage/backup/stored_segments.h"
 #include "storage/remote/ownership.h"
 
 namespace barnabas::node {
@@ -134,6 +135,17 @@ void plan_definition(const RestorePlan& plan, const RestoreChoice& choice, const
   topic.logs.resize(static_cast<std::size_t>(std::clamp(old.partitions, 0, storage::kMaxStoredPartitions)));
 }
 
+// After a start on older disks, the store also has segments with the records that were given up.
+void keep_segments_of_point(storage::ObjectStore& store, const BackupState& state,
+                            storage::StoredTopic& topic) {
+  if (!state.name || state.name->term.line == 0) return;
+  for (auto& [number, partition] : topic.partitions)
+    if (const auto log = state.point.logs.find({topic.id, number}); log != state.point.logs.end())
+      partition.segments =
+          restored_value(storage::find_segments(store, {topic.id, {topic.name, number}}, &log->second))
+              .segments;
+}
+
 // A broker that cannot write to the store cannot tell the keeper what it lacks.
 std::map<std::int32_t, std::int64_t> silent_brokers(const RestorePlan& plan,
                                                     const StoredHeartbeats& heartbeats) {
@@ -219,6 +231,7 @@ RestorePlan plan_restore(storage::ObjectStore& store, const RestoreChoice& choic
   for (PlannedTopic& topic : plan.topics) {
     topic.way = way_of(plan, choice, topic, present);
     plan_definition(plan, choice, print, topic);
+    if (topic.way == PlannedTopic::Way::kTakeOver) keep_segments_of_point(store, plan.state(), topic.stored);
     const auto living = std::ranges::find(present, topic.stored.id, &client::Topic::id);
     for (std::size_t i = 0; i < topic.logs.size(); ++i)
       if (topic.way != PlannedTopic::Way::kRefill ||

@@ -10,6 +10,7 @@ namespace barnabas::node {
 struct PlannedLog {
   std::int64_t start = 0;
   std::int64_t end = 0;
+  bool is_planned = false;  // Of a living topic, only the lost partitions are.
   storage::OpenTransactions open = {};
   std::vector<std::string> lines = {}, problems = {};
   std::vector<std::string> gaps = {};  // problems that are printed with the lines

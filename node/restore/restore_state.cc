@@ -4,8 +4,10 @@
 
 #include "client/admin/acls.h"
 #include "client/admin/cleanup_hold.h"
+#include "client/admin/cluster.h"
 #include "client/admin/configs.h"
 #include "client/admin/group_offsets.h"
+#include "client/admin/groups.h"
 #include "client/admin/users.h"
 #include "services/registry/skipped_ids.h"
 #include "storage/backup/run_reader.h"
@@ -68,9 +70,41 @@ void set_share_offsets(RestoreClient& client, const client::Coordinator& group,
     restored_value(entry.second);
 }
 
+// New records get the offsets of the lost ones, and a group with a later commit would skip them.
+void lower_commits(RestoreClient& client, const PlannedTopic& topic, RestorePlan& plan) {
+  for (const client::GroupListing& group :
+       client.call(client::list_groups(client.call(client::find_brokers()).nodes))) {
+    const client::Coordinator coordinator{group.id};
+    const bool is_share = group.protocol == "share";
+    client::CommittedOffsets lower;
+    for (const auto& [name, offset] :
+         (is_share ? present_share_offsets : present_commits)(client, coordinator)) {
+      const auto number = static_cast<std::size_t>(name.partition);
+      if (name.topic != topic.stored.name || number >= topic.logs.size() || !topic.logs[number].is_planned ||
+          offset <= topic.logs[number].end)
+        continue;
+      lower[name] = {topic.logs[number].end};
+      plan.problems.push_back(concat(name, " has lost the offsets ", topic.logs[number].end, " to at least ",
+                                     offset - 1, ", which group ", group.id, " had read."));
+    }
+    if (lower.empty()) continue;
+    try {
+      is_share ? set_share_offsets(client, coordinator, lower)
+               : client.call(client::commit_offsets(coordinator, lower));
+    } catch (const RestoreFailure& failure) {
+      plan.problems.push_back(concat("Stop group ", group.id,
+                                     ", and reset it to the first lost offset, or it may skip new records. ",
+                                     failure.what()));
+    }
+  }
+}
+
 }  // namespace
 
 void restore_commits(RestoreClient& client, RestorePlan& plan, const PrintLine& print) {
+  for (const PlannedTopic& topic : plan.topics)
+    if (topic.stage == PlannedTopic::Stage::kServed && topic.way == PlannedTopic::Way::kRefill)
+      lower_commits(client, topic, plan);
   std::map<Uuid, const PlannedTopic*> served;
   for (const PlannedTopic& topic : plan.topics)
     if (topic.stage == PlannedTopic::Stage::kServed && topic.way != PlannedTopic::Way::kRefill)

@@ -3,7 +3,6 @@
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "common/resources/side_by_side.h"
-#include "node/restore/restore_plan.h"
 #include "storage/backup/committed_batches.h"
 #include "storage/backup/run_reader.h"
 #include "storage/backup/stored_segments.h"
@@ -23,11 +22,13 @@ class Verification {
     std::vector<std::pair<const PlannedTopic*, storage::RemotePartition>> logs;
     for (const PlannedTopic& topic : plan_.topics)
       for (std::int32_t i = 0; i < std::ssize(topic.logs); ++i)
-        logs.push_back({&topic, {topic.stored.id, {topic.stored.name, i}}});
+        if (topic.logs[static_cast<std::size_t>(i)].is_planned)
+          logs.push_back({&topic, {topic.stored.id, {topic.stored.name, i}}});
     std::vector<storage::WantedRuns> wanted(logs.size());
     for_each_side_by_side(logs.size(), kVerifyingThreads, [&](std::size_t i) {
       try {
-        wanted[i] = begin(logs[i].second, logs[i].first->is_tiered);
+        wanted[i] =
+            begin(logs[i].second, logs[i].first->is_tiered && logs[i].first->way == PlannedTopic::Way::kCopy);
       } catch (const RestoreFailure& failure) {
         wanted[i].outcome = storage::unavailable(failure.what());
       }
@@ -44,14 +45,14 @@ class Verification {
  private:
   storage::WantedRuns begin(const storage::RemotePartition& name, bool is_tiered) {
     const auto log = plan_.state().log(store_, name);
-    if (is_tiered)
-      restored_value(storage::read_segments(
-          store_, name, restored_value(storage::find_segments(store_, name, log ? &*log : nullptr)), 0,
-          [this](const auto& batches) { return count(batches); }));
     const auto lose = [this, name](storage::LostOffsets lost) {
       complain(concat(name.name, " lacks the offsets ", lost.first, " to ", lost.second - 1, '.'));
       return storage::StoreResult<void>();
     };
+    if (is_tiered)
+      restored_value(storage::read_segments(
+          store_, name, restored_value(storage::find_segments(store_, name, log ? &*log : nullptr)), 0,
+          [this](const auto& batches) { return count(batches); }, lose));
     return {{name.topic_id, name.name.partition},
             log.value_or(storage::BackedUpLog()).runs,
             log ? log->start : 0,
@@ -93,13 +94,25 @@ class Verification {
 
 }  // namespace
 
+void verify_plan(storage::ObjectStore& store, RestorePlan& plan, const PrintLine& print) {
+  Verification(store, plan, print).run();
+}
+
 std::vector<std::string> verify_backup(storage::ObjectStore& store, RestoreChoice choice,
                                        const PrintLine& print) try {
   choice.is_drill = true;  // which reads the segments of tiered topics, too
   RestorePlan plan = plan_restore(store, choice, {}, print);
-  for (const std::string& name : plan.absent)
-    plan.problems.push_back(concat("The point has no topic ", name, '.'));
-  Verification(store, plan, print).run();
+  if (plan.backup.lacks_last_packs) plan.problems.emplace_back("The later points lack objects.");
+  verify_plan(store, plan, print);
+  // Each deleted topic has a last point of its own.
+  for (const std::string& name : plan.absent) {
+    RestoreChoice one = choice;
+    one.topics = {name};
+    const auto problems = choice.topics.size() == 1
+                              ? std::vector{concat("The point has no topic ", name, '.')}
+                              : verify_backup(store, one, print);
+    plan.problems.insert(plan.problems.end(), problems.begin(), problems.end());
+  }
   return plan.problems;
 } catch (const RestoreFailure& failure) {
   return {failure.what()};

@@ -1,7 +1,7 @@
 // Reads all records of a point, without a cluster.
 #pragma once
 
-#include "node/restore/restore.h"
+#include "node/restore/restore_plan.h"
 
 namespace barnabas::node {
 
@@ -9,5 +9,7 @@ namespace barnabas::node {
 // thread may call `print`, but one at a time.
 std::vector<std::string> verify_backup(storage::ObjectStore& store, RestoreChoice choice,
                                        const PrintLine& print);
+// The same for the logs of a plan. Adds to its problems.
+void verify_plan(storage::ObjectStore& store, RestorePlan& plan, const PrintLine& print);
 
 }  // namespace barnabas::node

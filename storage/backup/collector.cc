@@ -7,10 +7,16 @@
 namespace barnabas::storage {
 namespace {
 
-void drop_deleted_runs(Point& point, const Point& now) {
-  std::erase_if(point.logs, [&now](const auto& entry) { return !now.logs.contains(entry.first); });
-  for (auto& [id, log] : point.logs)
-    std::erase_if(log.runs, [start = now.logs.at(id).start](const Run& run) { return run.end <= start; });
+// Returns the series that have had deleted records.
+std::set<Series> drop_deleted_runs(Point& point, const Point& now) {
+  std::set<Series> touched;
+  for (auto& [id, log] : point.logs) {
+    const std::int64_t start = now.logs.contains(id) ? now.logs.at(id).start : INT64_MAX;
+    for (const Run& run : log.runs)
+      if (run.start < start) touched.insert(run.series);
+    std::erase_if(log.runs, [start](const Run& run) { return run.end <= start; });
+  }
+  return touched;
 }
 
 }  // namespace
@@ -28,14 +34,15 @@ StoreResult<std::vector<std::string>> find_expired(ObjectStore& store, const std
     for (const PointName& name : *names)
       if (name.time_ms < oldest.time_ms) keys.push_back(name.key());
   const bool is_stuck = expiry.unsaved != nullptr && oldest == listing.points.back();
-  if (is_stuck) drop_deleted_runs(point, *expiry.unsaved);
+  std::set<Series> given_up = is_stuck ? drop_deleted_runs(point, *expiry.unsaved) : std::set<Series>();
+  if (expiry.history_ms >= point.history_ms) given_up.clear();
   const LiveSeries live(point, oldest.time_ms);
   std::set<Series> drafted;
   if (is_stuck)
     for (const auto& entry : expiry.unsaved->logs)
       for (const Series& series : entry.second.series()) drafted.insert(series);
   for (const auto& [series, packs] : listing.packs)
-    if (!live.contains(series) && !drafted.contains(series))
+    if (given_up.contains(series) || (!live.contains(series) && !drafted.contains(series)))
       for (const std::uint32_t pack : packs) keys.push_back(series.key(pack));
   // Until all partitions have answered once, a restore takes some of them from the first format.
   if (point.commits_ms > 0)

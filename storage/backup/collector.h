@@ -11,6 +11,9 @@ struct Expiry {
   // What the cluster has now, if the store has refused that since before `from_ms`. The records that it lacks
   // then leave the newest point, too, so that a full store gets room for the next one.
   const Point* unsaved = nullptr;
+  // If the operator has shortened the history since that point, so do all other records in their series.
+  // The leaders upload these again.
+  std::int64_t history_ms = INT64_MAX;
 };
 
 // Returns keys below the root, the points first. Reads one point, and writes nothing.

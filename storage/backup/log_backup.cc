@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "storage/backup/committed_batches.h"
-#include "storage/log/remote_tier.h"
 
 namespace barnabas::storage {
 namespace {
@@ -33,7 +32,7 @@ LogBackup::LogBackup(const Log& log, std::int32_t broker, std::int32_t leader_ep
   if (draft_.runs.empty()) restart();
 }
 
-StoreResult<bool> LogBackup::look() {
+StoreResult<bool> LogBackup::look(const RemoteLog* remote) {
   if (log_.is_damaged()) return unavailable(concat(log_.partition(), " waits for its repair"));
   const std::int64_t copied = log_.config()->is_tiered ? log_.tiering().copied_end() : 0;
   if (copied < 0)
@@ -49,12 +48,9 @@ StoreResult<bool> LogBackup::look() {
   draft_.start = start;
   draft_.from = std::max(from, start);
   draft_.tiered_epoch = start < from ? log_.leader_epochs().epoch_of(from - 1).value_or(-1) : -1;
-  draft_.tiered_bytes = 0;
-  if (start < from) {
-    draft_.tiered_bytes = log_.remote_tier()->remote_bytes(log_);
-    for (const SegmentInfo& segment : log_.segments())
-      if (segment.base_offset < from) draft_.tiered_bytes += segment.size_bytes;
-  }
+  const auto last = start < from && remote != nullptr ? remote->at_or_after(from - 1) : std::nullopt;
+  draft_.tiered_last = last ? last->id : Uuid();
+  draft_.tiered_bytes = last ? remote->bytes_below(from) : 0;
   std::erase_if(draft_.runs, [this](const Run& run) { return run.end <= draft_.from; });
   looked_ms_ = log_.clock().wall_ms();
   if (draft_.runs.empty() || draft_.runs.front().start >= start)
@@ -137,7 +133,7 @@ bool LogBackup::rewrites(const Limits& limits) {
   }
   if (config->cleanup_compact) note_cleaning();
   const std::int64_t erase_ms =
-      std::min(config->max_compaction_lag_ms, std::max(limits.history_ms, limits.merge_ms));
+      std::max(std::min(config->max_compaction_lag_ms, limits.history_ms), limits.merge_ms);
   const auto shared = std::ranges::find_if(runs, &Run::is_shared);
   if (config->cleanup_compact &&
       (bytes > 2 * log_.size_bytes() || (was_cleaned_ && now_ms - draft_.whole_ms >= erase_ms))) {

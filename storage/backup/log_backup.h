@@ -3,6 +3,7 @@
 
 #include "storage/backup/packs.h"
 #include "storage/log/log.h"
+#include "storage/remote/remote_log.h"
 
 namespace barnabas::storage {
 
@@ -28,8 +29,9 @@ class LogBackup {
             std::optional<BackedUpLog> stored);
 
   const Log& log() const { return log_; }
-  // Takes the log's start and end as the aim. True if they have changed.
-  StoreResult<bool> look();
+  // Takes the log's start and end as the aim. True if they have changed. `remote` is null without tiered
+  // storage.
+  StoreResult<bool> look(const RemoteLog* remote = nullptr);
   bool has_grown() const { return log_.high_watermark() > looked_end_; }
   // Call it after the look() of all logs, with values of Report::news: the current one, and the last that a
   // point has wholly. `is_still`: no log has grown meanwhile.

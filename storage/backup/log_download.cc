@@ -37,12 +37,16 @@ StoreResult<void> LogDownload::add_segments(const RemotePartition& source, const
   const auto stored = find_segments(store_, source, backup);
   if (!stored) return std::unexpected(stored.error());
   if (auto done = append({}, stored->start); !done) return done;
-  return read_segments(store_, source, *stored, log_.log_end_offset(),
-                       [&](auto batches) { return append(std::move(batches), stored->start); });
+  return read_segments(
+      store_, source, *stored, log_.log_end_offset(),
+      [&](auto batches) { return append(std::move(batches), stored->start); },
+      [&](LostOffsets lost) { return lose(lost, stored->start); });
 }
 
 // Each open transaction may have been aborted there, and must not commit with the producer's next one.
-Buffer LogDownload::stand_ins(LostOffsets lost) const {
+StoreResult<void> LogDownload::lose(LostOffsets lost, std::int64_t start) {
+  LogRepair(log_).note_loss({lost.first, lost.second, "the backup lacks them"});
+  log_.health().report_damage();
   const std::int32_t epoch = std::max(log_.leader_epochs().latest(), 0);
   std::vector<ChunkEntry::Marker> aborts;
   for (const ActiveProducer& producer : log_.producers().active())
@@ -52,7 +56,7 @@ Buffer LogDownload::stand_ins(LostOffsets lost) const {
   Buffer batches;
   add_fillers(batches, lost, epoch);
   for (; !aborts.empty(); aborts.pop_back()) add_marker(batches, aborts.back(), epoch);
-  return batches;
+  return append(leading_batches(batches), start);
 }
 
 WantedRuns LogDownload::want(const PartitionById& source, const BackedUpLog& backup) {
@@ -67,12 +71,7 @@ WantedRuns LogDownload::want(const PartitionById& source, const BackedUpLog& bac
           backup.runs,
           end,
           [this, start](const UnpackedChunk& chunk) { return append(leading_batches(chunk.batches), start); },
-          [this, start](LostOffsets lost) {
-            const Buffer batches = stand_ins(lost);
-            LogRepair(log_).note_loss({lost.first, lost.second, "the backup lacks them"});
-            log_.health().report_damage();
-            return append(leading_batches(batches), start);
-          },
+          [this, start](LostOffsets lost) { return lose(lost, start); },
           std::move(outcome)};
 }
 

@@ -30,7 +30,7 @@ class LogDownload {
  private:
   StoreResult<void> change(Change step);
   StoreResult<void> append(std::vector<records::BatchView> batches, std::int64_t start);
-  Buffer stand_ins(LostOffsets lost) const;
+  StoreResult<void> lose(LostOffsets lost, std::int64_t start);
 
   ObjectStore& store_;
   Log& log_;

@@ -66,9 +66,11 @@ struct Run {
 struct BackedUpLog {
   std::int32_t broker = -1, leader_epoch = -1;
   std::int64_t start = 0;
-  // Tiered storage has the records from `start` to below `from`, and the last of them has this epoch.
+  // Tiered storage has the records from `start` to below `from`, and the last of them in this epoch and
+  // segment.
   std::int64_t from = 0;
   std::int32_t tiered_epoch = -1;
+  Uuid tiered_last = {};
   std::int64_t tiered_bytes = 0;
   std::vector<Run> runs = {};        // Compaction has removed the records between them.
   std::vector<Series> pending = {};  // of runs that will replace some of these
@@ -91,8 +93,9 @@ struct BackedUpLog {
     return all;
   }
   static auto fields(auto& it) {
-    return std::tie(it.broker, it.leader_epoch, it.start, it.from, it.tiered_epoch, it.tiered_bytes, it.runs,
-                    it.pending, it.reached, it.as_of_ms, it.whole_ms, it.cut_ms, it.committers);
+    return std::tie(it.broker, it.leader_epoch, it.start, it.from, it.tiered_epoch, it.tiered_last,
+                    it.tiered_bytes, it.runs, it.pending, it.reached, it.as_of_ms, it.whole_ms, it.cut_ms,
+                    it.committers);
   }
   bool operator==(const BackedUpLog&) const = default;
 };

@@ -81,6 +81,7 @@ StoreResult<StoredPartition> scan_partition(ObjectStore& store, const RemoteLog&
     }
     if (manifest->written_ms >= stored.written_ms) stored.is_from_kafka = !manifest->has_crcs();
     stored.written_ms = std::max(stored.written_ms, manifest->written_ms);
+    stored.times_ms[manifest->segment.id] = manifest->written_ms;
     stored.segments.emplace_back(manifest->segment).broker = kOfLostCluster;
     if (is_there(objects.key(manifest->segment, kIndexesSuffix))) usable = stored.segments.size();
   }

@@ -15,6 +15,7 @@ namespace barnabas::storage {
 
 struct StoredPartition {
   std::vector<RemoteSegment> segments;
+  std::map<Uuid, std::int64_t> times_ms;  // when each of them was written
   std::optional<LogState> state;
   // Segments before the start in the state are left out, because a leader would delete them.
   std::size_t before_start = 0;

@@ -270,7 +270,7 @@ TEST(BackupTier, APointKeepsTheSegmentsThatRetentionHasDeleted) {
   const Buffer all = all_bytes(*replica.log);
   replica.tier();
   LogBackup backup(*replica.log, 1, 0, {});
-  ASSERT_TRUE(backup.look());
+  ASSERT_TRUE(backup.look(world.remote.get()));
   PackWriter writer(world.store, "b/", {1, 1});
   writer.upload_news({{&backup},
                       {100'000, 1000, 1000},

@@ -31,12 +31,8 @@ std::int64_t new_partitions(const CreateTopicsRequest::CreatableTopic& topic, co
 }
 
 // A restored topic can get the records of any cluster in the store, and moves the cluster's producer ids.
-// "ID:EPOCH" names no backup and moves no ids.
 bool is_forbidden_restore(const CreateTopicsRequest::CreatableTopic& topic, const Access& access) {
-  const auto restores = [](const auto& config) {
-    return config.name == controller::kRestoredTopic &&
-           std::ranges::count(config.value.value_or(""), ':') > 1;
-  };
+  const auto restores = [](const auto& config) { return config.name == controller::kRestoredTopic; };
   return std::ranges::any_of(topic.configs, restores) && !access.allows_cluster(Operation::kAlter);
 }
 

@@ -172,7 +172,8 @@ def test_the_right_to_create_topics_allows_no_restore_of_a_backup(start):
         log.service.tool("acls", "--add", f"--{kind}-principal", "User:ANONYMOUS", "--operation", operation,
                          "--cluster")
     wait("the restore is forbidden", lambda: log.try_create({RESTORE: "any:9:9"}, 1) == 31)
-    log.create({RESTORE: f"{ID}:9"})
+    assert log.try_create({RESTORE: f"{ID}:9"}) == 31
+    log.create()
 
 
 def test_a_backup_without_its_points_is_reported(start):

@@ -9,6 +9,8 @@ from pathlib import Path
 import pytest
 from confluent_kafka import ShareConsumer
 
+from faults.batches import encode
+from harness.layouts import add_proxy
 from harness.nodes import start_all
 from harness.waiting import eventually, throughout, wait
 from tiered.log import END, START, Log, value_at
@@ -40,7 +42,7 @@ def test_a_deleted_topic_returns_with_its_commits(start, layout, configs):
     log.delete_before(3)
     committed(log, 8)
     wait_backed_up(log.service)
-    assert "--as" in restore(log, "--topic", log.name, succeeds=False)
+    assert "--as" in restore(log, "--topic", other.name, succeeds=False)
     log.delete()
     wait("the list has it", lambda: re.search(f"(?s)Deleted topics.*{log.name}", storage(log, "points")))
     other.write(2)
@@ -97,27 +99,41 @@ def test_a_whole_cluster_returns_as_of_a_time(start):
     wanted[1].write(10).check()
 
 
-def test_a_start_on_older_disks_keeps_the_later_points(start, tmp_path):
-    log = start("one", BACKUP).create(UNTIERED).write(4)
-    node = log.service.brokers[0]
+@KINDS
+def test_a_start_on_older_disks_keeps_the_later_points(start, tmp_path, configs):
+    """Both lines have other records at the same offsets, in the same epoch."""
+    log = start("one", BACKUP).create(configs).write(14)
+    node, earlier = log.service.brokers[0], beside(log, log.name)
     wait_backed_up(log.service)
     node.stop()
     shutil.copytree(node.data, tmp_path / "older")
     node.start()
     newer = Log(log.service, log.store).create(UNTIERED).write(6)
-    lost = beside(log.write(4), "lost")
+    lost = beside(log.write(30), "lost")
+    if not configs:
+        log.offloaded()
     before = backed_up_now(log)
     assert "older disks" not in storage(log, "points")
     node.stop()
     shutil.rmtree(node.data)
     shutil.copytree(tmp_path / "older", node.data)
     node.start()
-    eventually("the list shows it", lambda: "started on older disks" in storage(log, "points"))
+    for at in range(14, 50, 2):
+        values = {one: value_at(one)[::-1] for one in (at, at + 1)}
+        assert log.append(encode(list(values.values())))["BaseOffset"] == at
+        earlier.written |= values
+    if not configs:
+        log.offloaded()
+    wait_backed_up(log.service)
+    assert "started on older disks" in storage(log, "points")
     restore(log, "--topic", newer.name)
     restore(log, "--topic", log.name, "--at", before, "--as", lost.name)
-    newer.check()
-    lost.check()
-    assert log.offset(END) == 4
+    restore(log, "--topic", log.name, "--as", "now")
+    for one in newer, lost, beside(earlier, "now"):
+        one.check()
+    move(start(), earlier)
+    restore(earlier, "--topic", log.name)
+    earlier.check()
 
 
 @KINDS
@@ -167,18 +183,20 @@ def test_the_only_replica_of_a_partition_is_lost(start, way, configs):
         one.write(14)
     wait_backed_up(log.service)
     node = log.service.brokers[2]
+    committed(log, 14 if way == "empty node" else 20)
     node.kill()
     shutil.rmtree(node.data)
     logs[1].write(2)
     if way == "command":
         eventually("it has no leader", lambda: log.state()["LeaderId"] < 0)
         assert "--force" in restore(log, "--topic", log.name, succeeds=False)
-        restore(log, "--topic", log.name, "--force", succeeds=None)
+        log.service.brokers.pop()
+        assert "has lost the offsets 14 to" in restore(log, "--topic", log.name, "--force", succeeds=False)
     else:
         start_all([node])
     for one in logs:
         one.write(2).check()
-    assert logs[0].offset(END) == 16
+    assert (logs[0].offset(END), committed(log)) == (16, 14)
 
 
 def test_a_share_group_continues_with_its_waiting_records(start):
@@ -195,20 +213,43 @@ def test_a_share_group_continues_with_its_waiting_records(start):
     assert sorted(offsets) == list(range(6, 20))
 
 
-@pytest.mark.quick
-def test_a_flipped_bit_costs_one_batch_and_is_named(start, tmp_path):
-    log = start("one", BACKUP, Folder(tmp_path / "store")).create(UNTIERED).write(10)
+@pytest.mark.parametrize("case", [pytest.param("untiered", marks=pytest.mark.quick), "tiered", "proxy"])
+def test_a_flipped_bit_costs_one_batch_and_is_named(start, tmp_path, case):
+    log = start("one", BACKUP, Folder(tmp_path / "store")).create({} if case == "tiered" else UNTIERED).write(24)
+    if case == "tiered":
+        log.offloaded()
     wait_backed_up(log.service)
-    assert "Read 10 records" in storage(log, "verify")
-    move(start(store=log.store), log)
-    pack = next(log.store.root / key for key in log.store.objects() if value_at(4) in log.store.open(key).read())
-    content = bytearray(pack.read_bytes())
-    content[content.index(value_at(4))] ^= 1
-    pack.write_bytes(content)
-    assert f"{log.name}-0 lacks the offsets 4 to 5" in storage(log, "verify", succeeds=False)
-    assert "between the offsets 4 and 5" in restore(log, succeeds=False)
+    assert "Read 24 records" in storage(log, "verify")
+    log.delete()
+    wait_backed_up(log.service)
+    for key in log.store.objects():
+        if value_at(4) in (content := bytearray(log.store.open(key).read())):
+            content[content.index(value_at(4))] ^= 1
+            (log.store.root / key).write_bytes(content)
+    assert f"{log.name}-0 lacks the offsets 4 to 5" in storage(log, "verify", "--topic", log.name, succeeds=False)
+    if case == "proxy":
+        add_proxy(log.service)
+    printed = restore(log, "--topic", log.name, address=log.service.address, succeeds=False)
+    assert re.search("lacks .*the offsets 4 (and|to) 5", printed)
     del log.written[4], log.written[5]
     log.check()
+
+
+def test_commits_wait_for_records_that_only_the_leader_has(start):
+    log = start("three", BACKUP).create({**UNTIERED, "min.insync.replicas": 3}).write(2)
+    committed(log, 1)
+    keeper = Log(log.service, log.store, "__remote_log_metadata")
+    wait_backed_up(log.service)
+    log.elect(keeper.leader())
+    node = log.follower()
+    assert node.stop() == 0
+    data = [{"Name": log.name, "PartitionData": [{"Index": 0, "Records": encode([b"only here"])}]}]
+    assert log.ask_leader("Produce", {"Acks": 1, "TimeoutMs": 9000, "TopicData": data}, 9)["ErrorCode"] == 0
+    committed(log, 2)
+    eventually("the partition is late", lambda: "incomplete" in storage(log, "points"))
+    move(start(), log)
+    restore(log, "--fewer-replicas", succeeds=False)
+    assert committed(log) == 1
 
 
 def test_a_broker_that_could_not_reach_the_store_is_named(start, tmp_path):
@@ -284,7 +325,7 @@ def test_an_upgraded_cluster_can_be_restored_at_every_moment(start, tmp_path, bu
             bucket.remove(key)
         time.sleep(5)  # The collector runs.
         drill = start().service
-        restore(Log(drill, bucket), "--drill", succeeds=False)  # It knows that the point is behind.
+        restore(Log(drill, bucket), "--drill")
         check_released(drill, bucket)
         drill.stop()
     eventually("the first format leaves", lambda: ".batches" not in str(bucket.objects()))
