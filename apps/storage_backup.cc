@@ -1,6 +1,7 @@
 #include <sys/stat.h>
 
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
 
 #include "apps/storage_tool.h"
@@ -70,6 +71,7 @@ struct BackupAccess {
 
 void print_backup_line(const std::string& line) {
   tools::print_line(line);
+  std::fflush(stdout);
 }
 
 int exit_code_for(const std::vector<std::string>& problems) {
@@ -167,6 +169,7 @@ int list_points(tools::Arguments arguments) try {
     const std::string wanted = access.choice.cluster.value_or(id.to_string());
     if (!newest.exists() || (wanted != id.to_string() && wanted != newest.definitions.cluster_id)) continue;
     tools::print_line(std::exchange(has_any, true) ? "\n" : "", "Backup ", newest.in_words());
+    for (const std::string& problem : newest.problems) tools::print_error_line(problem);
     if (!newest.name) {
       tools::print_line("It is of version 0.3, and has no history.");
       continue;

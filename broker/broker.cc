@@ -491,7 +491,9 @@ void Broker::leave() {
   const auto image = metadata_.get();
   const bool is_alone = std::ranges::none_of(
       image->brokers(), [this](const auto& one) { return one.first != node_id_ && one.second->active(); });
-  if (membership_ && !is_alone && !left_.exchange(true)) membership_->leave();
+  if (!membership_ || is_alone || left_.exchange(true)) return;
+  if (tiering_) tiering_->before_leaving();
+  membership_->leave();
 }
 
 void Broker::stop() {

@@ -61,6 +61,10 @@ void BackupKeeping::warn_of_shorter_history() {
 BackupKeeping::Done BackupKeeping::begin_round(const storage::KeeperNote& stored) {
   if (auto done = keeper_.open([this] { return confirm(); }); !done) return done;
   if (!scope_ && keeper_.draft().history_ms > parts_.history_ms) warn_of_shorter_history();
+  // After a long rest, or with a wrong clock, the whole history would expire at once.
+  if (const auto point = keeper_.note().point;
+      !scope_ && point && parts_.clock.wall_ms() - point->time_ms > parts_.history_ms)
+    collect_at_ms_ += std::min(parts_.history_ms, kLongestCollectionPauseMs);
   if (stored.term > keeper_.note().term)
     if (auto done = confirm(); !done) return done;
   define();
@@ -118,6 +122,38 @@ void BackupKeeping::ask_for_starts() {
       keeper_.raise_start({image->topic(name.topic)->id, name.partition}, *start);
 }
 
+// The metadata on older disks does not know the segments that were copied later.
+BackupKeeping::Done BackupKeeping::sweep_abandoned_lines(const storage::BackupListing& listing,
+                                                         std::int64_t from_ms) {
+  const storage::PointName* oldest = listing.at(from_ms);
+  for (const storage::PointName* last = listing.points.data(); oldest != nullptr && last < oldest; ++last) {
+    if (last->term.line == last[1].term.line) continue;
+    const auto point = storage::load_point(parts_.store, root_, *last);
+    if (!point && point.error().kind == storage::StoreError::Kind::kUnavailable) return without_value(point);
+    if (!point) continue;
+    for (const auto& [id, log] : point->logs) {
+      const storage::RemotePartition name{id.first, {point->topics.at(id.first), id.second}};
+      if (log.start == log.from) continue;
+      if (auto done = parts_.segments.catch_up(name); !done) return done;
+      const auto unknown = storage::scan_partition(parts_.store, *parts_.segments.log_of(name), 0);
+      if (!unknown) return without_value(unknown);
+      const storage::PartitionObjects objects(parts_.store, name);
+      const bool is_gone = !parts_.shared.metadata.get()->topic(id.first);
+      // The log may need a segment whose event it has lost.
+      const auto known = parts_.segments.log_of(name);
+      const auto now = keeper_.draft().logs.find(id);
+      for (const storage::RemoteSegment& segment : unknown->segments)
+        if (is_gone || (now != keeper_.draft().logs.end() &&
+                        (segment.end <= now->second.start || segment.start >= now->second.from ||
+                         !known->all_with(std::max(segment.start, now->second.start)).empty())))
+          if (auto done = objects.remove(segment); !done) return done;
+      if (is_gone && !parts_.segments.has_events(name))
+        if (auto done = objects.remove_state(); !done) return done;
+    }
+  }
+  return {};
+}
+
 // True if more is left.
 storage::StoreResult<bool> BackupKeeping::delete_expired() {
   storage::Expiry expiry{parts_.clock.wall_ms() - parts_.history_ms, nullptr, parts_.history_ms};
@@ -133,6 +169,13 @@ storage::StoreResult<bool> BackupKeeping::delete_expired() {
   if (keeper_.unsaved_since_ms().value_or(INT64_MAX) < expiry.from_ms) expiry.unsaved = &keeper_.draft();
   const auto listing = storage::list_backup(parts_.store, root_);
   if (!listing) return unexpected(listing.error());
+  if (const std::int64_t ahead_ms =
+          listing->points.empty() ? 0 : listing->points.back().time_ms - parts_.clock.wall_ms();
+      ahead_ms > storage::kMostClockErrorMs)
+    return storage::unavailable(concat("The newest point of the backup is ", ahead_ms / 1000,
+                                       " s ahead of this broker's clock. "
+                                       "Correct the clock. If an earlier clock was wrong, move ",
+                                       root_, " away, which begins a new history"));
   if (!listing->points.empty() && listing->points.back().time_ms <= expiry.from_ms) ask_for_starts();
   auto keys = storage::find_expired(parts_.store, root_, *listing, expiry);
   if (!keys) return unexpected(keys.error());
@@ -141,6 +184,7 @@ storage::StoreResult<bool> BackupKeeping::delete_expired() {
   keeper_.review(*listing, may_delete ? expiry.from_ms : INT64_MIN);
   if (keys->empty() || !may_delete) return false;
   if (auto done = confirm(); !done) return unexpected(done.error());
+  if (auto done = sweep_abandoned_lines(*listing, expiry.from_ms); !done) return unexpected(done.error());
   // A point must not outlive its packs.
   const auto packs =
       std::ranges::find_if(*keys, [](const auto& key) { return !key.starts_with(storage::kPointsFolder); });

@@ -32,6 +32,7 @@ class BackupKeeping {
   void define();
   void warn_of_shorter_history();
   void ask_for_starts();
+  Done sweep_abandoned_lines(const storage::BackupListing& listing, std::int64_t from_ms);
   storage::StoreResult<bool> delete_expired();
 
   TieringParts& parts_;

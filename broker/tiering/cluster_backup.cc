@@ -25,8 +25,7 @@ void ClusterBackup::start() {
 }
 
 void ClusterBackup::finish() {
-  is_finishing_ = true;
-  if (parts_.has_backup()) task_.run_and_wait(kLastBackupTime);
+  if (!is_finishing_.exchange(true) && parts_.has_backup()) task_.run_and_wait(kLastBackupTime);
 }
 
 // Half of the interval remains for the uploads.
@@ -135,7 +134,7 @@ void ClusterBackup::back_up() {
   }
   // A stop must not wait for these two.
   if (keeping_ && !is_finishing_) keeping_->collect();
-  if (!is_finishing_ && !has_failed_) shares_->rewrite();
+  if (!is_finishing_) shares_->rewrite();
   uploaded_bytes_.add(shares_->take_uploaded_bytes());
 }
 

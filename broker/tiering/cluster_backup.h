@@ -13,7 +13,8 @@ class ClusterBackup {
   explicit ClusterBackup(TieringParts& parts) : parts_(parts) {}
 
   void start();
-  // Waits a few seconds for a last round, because the disks may be discarded after a stop.
+  // Waits a few seconds for a last round, because the disks may be discarded after a stop. Only the first
+  // call does.
   void finish();
   void stop() { task_.stop(); }
   // Nullopt unless the backup is overdue.

@@ -53,6 +53,13 @@ void TieredStorage::start(std::function<std::int64_t()> broker_epoch,
   backup_.start();
 }
 
+void TieredStorage::before_leaving() {
+  const auto is_alone = [](const auto& one) {
+    return one->is_leader() && one->leadership().replica_count == 1;
+  };
+  if (parts_.is_running && std::ranges::any_of(parts_.partitions.all(), is_alone)) backup_.finish();
+}
+
 void TieredStorage::stop() {
   if (parts_.is_running) backup_.finish();
   parts_.is_running = false;

@@ -26,6 +26,8 @@ class TieredStorage {
 
   // Call it when the own client can send. See TieringParts for the arguments.
   void start(std::function<std::int64_t()> broker_epoch, std::function<std::int64_t()> applied_offset);
+  // Backs up the partitions that no other broker can take over. Blocks for a few seconds at most.
+  void before_leaving();
   // Call it after the own client has stopped, and before the logs close. Idempotent.
   void stop();
 

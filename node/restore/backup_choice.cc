@@ -65,6 +65,10 @@ class BackupChooser {
         chosen.problems.push_back(
             concat("The records of the backup ", id, " are not restored, because it has no sound point."));
     }
+    if (choice_.topics.size() > 1 && is_allowed(own_))
+      std::ranges::copy_if(choice_.topics, std::inserter(chosen.own_topics, chosen.own_topics.end()),
+                           [this](const std::string& name) { return is_lost_here(name); });
+    if (!chosen.own_topics.empty()) return chosen;
     chosen.is_own = wants_own();
     const Uuid id = chosen.is_own ? own_ : choose_other();
     if (id.is_zero()) {
@@ -74,6 +78,11 @@ class BackupChooser {
     }
     chosen.listing = std::move(listings_.at(id));
     chosen.state = std::move(states_.at(id));
+    if (choice_.at_ms && !chosen.listing.points.empty() &&
+        chosen.listing.points.back().time_ms > SystemClock().wall_ms() + storage::kMostClockErrorMs)
+      chosen.problems.push_back(
+          concat("The newest point is of ", services::format_time(chosen.listing.points.back().time_ms),
+                 ". A clock is or was wrong, so later points may also be from before the wanted time."));
     if (!chosen.is_own) pass_over_cut_points(chosen);
     chosen.problems.insert(chosen.problems.end(), chosen.state.problems.begin(), chosen.state.problems.end());
     return chosen;
@@ -141,6 +150,16 @@ class BackupChooser {
       state = std::move(last);
     }
     return state;
+  }
+
+  bool is_lost_here(const std::string& name) const {
+    if (const client::Topic* living = find_present(name))
+      return lacks_leader(*living) || listings_.at(own_).at(point_of_copy(living->id)) !=
+                                          listings_.at(own_).at(point_of_copy(living->id) - 1);
+    const BackupState& own = states_.at(own_);
+    return own.definitions.topics.contains(name) ||
+           std::ranges::any_of(own.point.deleted,
+                               [&name](const auto& one) { return one.second.name == name; });
   }
 
   bool wants_own() const {

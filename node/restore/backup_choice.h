@@ -12,7 +12,7 @@ struct ChosenBackup {
   bool lacks_last_packs = false;  // so the point is an earlier one
   storage::BackupListing listing = {};
   std::set<Uuid> known_topics = {};  // in any backup of the store
-  // The topics of a restore of all at a time of the own backup. Each needs a restore of its own.
+  // Wanted topics that the own backup has. Each needs a restore of its own, and then no backup is chosen.
   std::set<std::string> own_topics = {};
   std::vector<std::string> problems = {};
 };

@@ -29,8 +29,8 @@ class LeaderWatch {
       const std::pair now(left.size(), loaded_bytes(left));
       if (std::exchange(last, now) != now) {
         changed_ms = printed_ms;
-        print_(concat("Waiting for ", now.first, " partitions, whose replicas have ", now.second >> 20,
-                      " MiB so far."));
+        print_(concat("Waiting for ", now.first, now.first == 1 ? " partition" : " partitions",
+                      ", whose replicas have ", now.second >> 20, " MiB so far."));
       }
       if (std::chrono::milliseconds(printed_ms - changed_ms) < kRestoreStepTime) continue;
       for (const TopicPartition& name : left)

@@ -324,6 +324,10 @@ std::vector<std::string> restore(storage::ObjectStore& store, client::Sender* cl
                                                     : restore(store, cluster, one, print);
     plan.problems.insert(plan.problems.end(), problems.begin(), problems.end());
   }
+  RestoreChoice rest = choice;
+  std::erase_if(rest.topics, [&plan](const std::string& name) { return plan.absent.contains(name); });
+  if (!plan.backup.own_topics.empty() && !rest.topics.empty())
+    std::ranges::copy(restore(store, cluster, rest, print), std::back_inserter(plan.problems));
   return plan.problems;
 }
 

@@ -73,7 +73,7 @@ void plan_topics(storage::ObjectStore& store, const RestoreChoice& choice,
     if (seen.contains(name)) continue;
     // After its restore, another cluster may have deleted all objects of the topic.
     const auto living = std::ranges::find(present, name, &client::Topic::name);
-    if (!choice.at_ms && !choice.new_name && living != present.end() &&
+    if (!choice.at_ms && !choice.new_name && !choice.cluster && living != present.end() &&
         restored_value(storage::owner_of(store, living->id)))
       plan.topics.push_back({{name, living->id}});
     else
@@ -209,7 +209,9 @@ RestorePlan plan_restore(storage::ObjectStore& store, const RestoreChoice& choic
   plan.backup = choose_backup(store, choice, present, print);
   plan.problems = plan.backup.problems;
   plan.absent = plan.backup.own_topics;
-  const bool needs_point = choice.at_ms || choice.new_name || plan.backup.is_own;
+  if (!plan.absent.empty()) return plan;
+  const bool needs_point =
+      choice.at_ms || choice.new_name || plan.backup.is_own || (choice.cluster && !plan.state().exists());
   if (plan.state().exists()) {
     print("Backup " + plan.state().in_words());
     if (needs_point && !plan.state().name)
@@ -222,7 +224,11 @@ RestorePlan plan_restore(storage::ObjectStore& store, const RestoreChoice& choic
     if (needs_point && !plan.definitions().has_records)
       throw RestoreFailure("It has no history of its records.");
     // Before the records, which a running cluster may extend meanwhile.
-    plan_commits(store, choice, print, plan);
+    const auto is_refilled = [&](const client::Topic& one) {
+      return choice.topics.contains(one.name) && lacks_leader(one);
+    };
+    if (!plan.backup.is_own || std::ranges::none_of(present, is_refilled))
+      plan_commits(store, choice, print, plan);
   }
   const StoredHeartbeats heartbeats = restored_value(storage::read_heartbeats(store));
   if (!needs_point) plan_stored_topics(store, choice, heartbeats, print, plan);

@@ -40,6 +40,9 @@ StoreResult<void> Keeper::open(FunctionRef<StoreResult<void>()> confirm) {
     if (last.term > name_.term || (last.term == name_.term && !has_term_)) {
       ++name_.term.line;
       draft_.members.clear();
+      // They may be ahead of the logs that are to come.
+      draft_.commits.clear();
+      draft_.commits_ms = 0;
       keeper_logger.warn(
           "This cluster runs on older disks than its backup. The later points stay until they "
           "expire; barnabas storage points lists them");

@@ -16,6 +16,9 @@ struct Term {
   auto operator<=>(const Term&) const = default;
 };
 
+// A point that is further in the future shows that a clock is or was wrong.
+inline constexpr std::int64_t kMostClockErrorMs = 600'000;
+
 // A listing shows all of this.
 struct PointName {
   Term term;

@@ -145,7 +145,7 @@ def test_a_key_that_cannot_delete_gets_a_backup_and_a_finding(start, bucket, mc,
 @pytest.mark.parametrize("kind", [UNTIERED, {}], ids=["plain", "tiered"])
 def test_a_full_store_recovers_with_less_retention_and_history(start, relay, layout, kind):
     log = start(layout, BACKUP).create({**kind, "internal.segment.bytes": 100_000})
-    other = Log(log.service, log.store).create(UNTIERED)
+    other = Log(log.service, log.store).create(UNTIERED).write(4)
     wait_backed_up(log.service)
     fill(log, 60, 30_000)
     wait_backed_up(log.service)
@@ -154,14 +154,13 @@ def test_a_full_store_recovers_with_less_retention_and_history(start, relay, lay
     other.write(4)
     wait("the doctor reports it", lambda: "XMinioStorageFull" in findings(log))
 
-    log.alter({"retention.ms": 1})
+    log.alter({"retention.bytes": 200_000})
     for node in log.service.brokers:
         node.stop()
         node.change(SHORT_HISTORY)
         node.start()
         other.wait_in_sync()
     wait("the store has room", lambda: relay.stored_bytes() < relay.capacity, 60)
-    log.alter({"retention.ms": -1})
     fill(log, 1, 30)
     wait_backed_up(other.write(2).service)
     first = log.offset(START)

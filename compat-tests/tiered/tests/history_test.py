@@ -10,6 +10,7 @@ import pytest
 from confluent_kafka import ShareConsumer
 
 from faults.batches import encode
+from harness.calls import ask
 from harness.layouts import add_proxy
 from harness.nodes import start_all
 from harness.waiting import eventually, throughout, wait
@@ -24,6 +25,14 @@ KINDS = pytest.mark.parametrize("configs", [UNTIERED, {}], ids=["untiered", "tie
 def backed_up_now(log):
     wait_backed_up(log.service)
     return datetime.now(UTC).isoformat(timespec="milliseconds")
+
+
+def keep_only(log, node):
+    replicas = [node.settings["node.id"]]
+    order = {"Name": log.name, "Partitions": [{"PartitionIndex": log.partition, "Replicas": replicas}]}
+    eventually("the topic exists", log.state)
+    ask(log.address, "AlterPartitionReassignments", {"Topics": [order]}, 0)
+    eventually("it has one replica", lambda: log.state()["ReplicaNodes"] == replicas)
 
 
 def beside(log, name):
@@ -54,7 +63,7 @@ def test_a_deleted_topic_returns_with_its_commits(start, layout, configs):
 
 
 def test_deleted_topics_return_each_from_its_last_point(start):
-    first = start("one", BACKUP).create(UNTIERED).write(2)
+    first = start("one", BACKUP).create().write(22).offloaded()
     second = Log(first.service, first.store).create(UNTIERED)
     for log in first, second:
         wait_backed_up(log.write(2).service)
@@ -153,6 +162,39 @@ def test_deleted_records_leave_the_store_after_the_history(start, tmp_path, layo
     neighbor.check()
 
 
+def test_the_segments_of_an_abandoned_line_leave_the_store(start, tmp_path):
+    log = start("one", SHORT, Folder(tmp_path / "store")).create().write(14).offloaded()
+    node = log.service.brokers[0]
+    node.stop()
+    shutil.copytree(node.data, tmp_path / "older")
+    node.start()
+    newer = Log(log.service, log.store).create().write(24).offloaded()
+    beside(log, log.name).write(20).offloaded()
+    wait_backed_up(log.service)
+    node.stop()
+    shutil.rmtree(node.data)
+    shutil.copytree(tmp_path / "older", node.data)
+    node.start()
+    eventually("it has taken the store over", lambda: "older disks" in node.log())
+    for key in log.store.objects("barnabas-takeover"):
+        (log.store.root / key).unlink()
+    newer.wait_gone()
+    log.wait_remote(0)
+    log.check()
+
+
+def test_a_clean_stop_uploads_the_only_replica(start):
+    log = start("three", {"barnabas.backup.interval.ms": 4000}).create(UNTIERED)
+    keeper = Log(log.service, log.store, "__remote_log_metadata")
+    eventually("the cluster has its id", keeper.leader)
+    node = keeper.follower()
+    keep_only(log, node)
+    wait_backed_up(log.write(2).service)
+    log.write(2)
+    assert node.stop() == 0
+    eventually("a point has all", lambda: "offsets 0 to 3" in restore(log, "--dry-run", succeeds=None))
+
+
 def test_a_shorter_history_says_what_it_will_delete(start):
     log = start("one", BACKUP).create(UNTIERED).write(4)
     wait_backed_up(log.service)
@@ -174,11 +216,9 @@ def test_a_shorter_history_says_what_it_will_delete(start):
 @pytest.mark.parametrize("way", ["empty node", "command"])
 def test_the_only_replica_of_a_partition_is_lost(start, way, configs):
     log = start("three", BACKUP).create(configs, 3)
-    for number in range(3):
-        log.service.tool("reassign-partitions", "--execute", "--reassignment-json-file", "/dev/stdin", stdin=(
-            f'{{"version":1,"partitions":[{{"topic":"{log.name}","partition":{number},"replicas":[{3 - number}]}}]}}'))
     logs = [Log(log.service, log.store, log.name, number) for number in range(3)]
-    eventually("each has one replica", lambda: all(len(one.state()["ReplicaNodes"]) == 1 for one in logs))
+    for one, node in zip(logs, reversed(log.service.brokers), strict=True):
+        keep_only(one, node)
     for one in logs:
         one.write(14)
     wait_backed_up(log.service)
