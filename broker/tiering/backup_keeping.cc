@@ -200,8 +200,13 @@ storage::StoreResult<bool> BackupKeeping::delete_expired() {
       if (!outcome) return unexpected(outcome.error());
     left -= outcomes.size();
   }
-  // The next review finds what a full store has given up.
-  return keys->size() > kDeletedInRound || expiry.unsaved != nullptr;
+  // The next point must not count on what a full store has given up.
+  if (expiry.unsaved != nullptr) {
+    const auto rest = storage::list_backup(parts_.store, root_);
+    if (!rest) return unexpected(rest.error());
+    keeper_.review(*rest, expiry.from_ms);
+  }
+  return keys->size() > kDeletedInRound;
 }
 
 void BackupKeeping::collect() {

@@ -53,12 +53,15 @@ class Verification {
       restored_value(storage::read_segments(
           store_, name, restored_value(storage::find_segments(store_, name, log ? &*log : nullptr)), 0,
           [this](const auto& batches) { return count(batches); }, lose));
+    const std::int64_t from = log ? log->from : 0;
     return {{name.topic_id, name.name.partition},
             log.value_or(storage::BackedUpLog()).runs,
-            log ? log->start : 0,
-            [this, lose](const storage::UnpackedChunk& chunk) {
+            from,
+            [this, lose, from](const storage::UnpackedChunk& chunk) {
               for (const storage::LostOffsets& lost : chunk.lost) (void)lose(lost);
-              return count(storage::leading_batches(chunk.batches));
+              auto batches = storage::leading_batches(chunk.batches);
+              std::erase_if(batches, [from](const auto& batch) { return batch.next_offset() <= from; });
+              return count(batches);
             },
             lose};
   }

@@ -8,6 +8,9 @@
 #define LLVMFuzzerTestOneInput fuzz_remote_segments
 #include "broker/fuzz/remote_segments.cc"
 #undef LLVMFuzzerTestOneInput
+#define LLVMFuzzerTestOneInput fuzz_backup_objects
+#include "broker/fuzz/backup_objects.cc"
+#undef LLVMFuzzerTestOneInput
 // clang-format on
 
 namespace barnabas::broker {
@@ -32,6 +35,7 @@ TEST(SegmentEvents, HaveKafkasFrameAndAreReadBack) {
 
 TEST(SegmentEvents, FuzzerAcceptsItsCorpus) {
   EXPECT_GT(replay_corpus("broker/fuzz/corpus/remote_segments", fuzz_remote_segments), 2u);
+  EXPECT_GT(replay_corpus("broker/fuzz/corpus/backup_objects", fuzz_backup_objects), 2u);
 }
 
 }  // namespace

@@ -143,7 +143,8 @@ def test_commits_wait_for_the_records_of_all_brokers_and_the_doctor_says_so(star
         assert any(metric(replace(log.service, endpoints=[one]), "barnabas_backup_overdue")
                    for one in log.service.endpoints)
         move(start(), log, output)
-    assert f"{output.name}-0: its backup had not caught up" in restore(log, "--fewer-replicas", succeeds=False)
+    printed = restore(log, "--fewer-replicas", succeeds=False)
+    assert f"{output.name}-0: its backup had not caught up" in printed
     assert (committed(log), output.offset(END)) == (2, 2)
 
 

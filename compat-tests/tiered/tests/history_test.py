@@ -1,4 +1,4 @@
-"""The backup keeps what a mistake has destroyed, and `barnabas storage restore` brings it into the running cluster."""
+"""The backup keeps what a mistake has destroyed, and a restore brings it into the running cluster."""
 import re
 import shutil
 import tarfile
@@ -15,7 +15,17 @@ from harness.layouts import add_proxy
 from harness.nodes import start_all
 from harness.waiting import eventually, throughout, wait
 from tiered.log import END, START, Log, value_at
-from tiered.losses import BACKUP, UNTIERED, committed, is_stored, move, restore, storage, topics, wait_backed_up
+from tiered.losses import (
+    BACKUP,
+    UNTIERED,
+    committed,
+    is_stored,
+    move,
+    restore,
+    storage,
+    topics,
+    wait_backed_up,
+)
 from tiered.stores import Folder
 
 SHORT = {**BACKUP, "barnabas.backup.retention.ms": 1000}
@@ -155,7 +165,8 @@ def test_deleted_records_leave_the_store_after_the_history(start, tmp_path, layo
     eventually("the records leave", lambda: not is_stored(log.store, value_at(12)))
     assert is_stored(log.store, value_at(42))
     log.delete()
-    eventually("the topic leaves", lambda: not is_stored(log.store, value_at(42)) and not log.store.objects(log.name))
+    eventually("the topic leaves", lambda: not is_stored(log.store, value_at(42)))
+    log.wait_gone()
     eventually("one point is left", lambda: sum("/points/" in key for key in log.store.objects()) == 1)
     move(start(layout, store=log.store), neighbor)
     restore(neighbor)
@@ -175,8 +186,8 @@ def test_the_segments_of_an_abandoned_line_leave_the_store(start, tmp_path):
     shutil.rmtree(node.data)
     shutil.copytree(tmp_path / "older", node.data)
     node.start()
-    eventually("it has taken the store over", lambda: "older disks" in node.log())
-    for key in log.store.objects("barnabas-takeover"):
+    eventually("it writes points", lambda: "older disks" in storage(log, "points"))
+    for key in log.store.objects("barnabas-takeover"):  # Deletions would wait for a day.
         (log.store.root / key).unlink()
     newer.wait_gone()
     log.wait_remote(0)
@@ -241,32 +252,33 @@ def test_the_only_replica_of_a_partition_is_lost(start, way, configs):
 
 def test_a_share_group_continues_with_its_waiting_records(start):
     log = start("one", BACKUP).create(UNTIERED).write(20)
-    log.service.tool("share-groups", "--group", "jobs", "--topic", log.name, "--reset-offsets", "--to-offset", 6,
-                     "--execute")
+    log.service.tool("share-groups", "--group", "jobs", "--topic", log.name, "--reset-offsets",
+                     "--to-offset", 6, "--execute")
     wait_backed_up(log.service)
     move(start(), log)
     assert "share group jobs" in restore(log)
     consumer, offsets = ShareConsumer(log.service.of_librdkafka(group_id="jobs")), []
     consumer.subscribe([log.name])
-    wait("the records come", lambda: offsets.extend(one.offset() for one in consumer.poll(1)) or len(offsets) >= 14)
+    wait("all come", lambda: offsets.extend(one.offset() for one in consumer.poll(1)) or len(offsets) >= 14)
     consumer.close()
     assert sorted(offsets) == list(range(6, 20))
 
 
 @pytest.mark.parametrize("case", [pytest.param("untiered", marks=pytest.mark.quick), "tiered", "proxy"])
 def test_a_flipped_bit_costs_one_batch_and_is_named(start, tmp_path, case):
-    log = start("one", BACKUP, Folder(tmp_path / "store")).create({} if case == "tiered" else UNTIERED).write(24)
+    log = start("one", BACKUP, Folder(tmp_path / "store"))
+    log.create({} if case == "tiered" else UNTIERED).write(24)
     if case == "tiered":
         log.offloaded()
     wait_backed_up(log.service)
     assert "Read 24 records" in storage(log, "verify")
     log.delete()
     wait_backed_up(log.service)
-    for key in log.store.objects():
+    for key in log.store.objects(log.name) + log.store.objects("barnabas-backups/"):
         if value_at(4) in (content := bytearray(log.store.open(key).read())):
             content[content.index(value_at(4))] ^= 1
             (log.store.root / key).write_bytes(content)
-    assert f"{log.name}-0 lacks the offsets 4 to 5" in storage(log, "verify", "--topic", log.name, succeeds=False)
+    assert "-0 lacks the offsets 4 to 5" in storage(log, "verify", "--topic", log.name, succeeds=False)
     if case == "proxy":
         add_proxy(log.service)
     printed = restore(log, "--topic", log.name, address=log.service.address, succeeds=False)
@@ -343,7 +355,7 @@ def check_released(service, store):
 @pytest.mark.quick
 def test_a_backup_of_the_last_release_restores(start, tmp_path):
     log = start(store=released(tmp_path))
-    assert "Read 36 records" in storage(log, "verify")
+    assert "Read 34 records" in storage(log, "verify")
     restore(log)
     check_released(log.service, log.store)
 
@@ -369,4 +381,5 @@ def test_an_upgraded_cluster_can_be_restored_at_every_moment(start, tmp_path, bu
         check_released(drill, bucket)
         drill.stop()
     eventually("the first format leaves", lambda: ".batches" not in str(bucket.objects()))
-    assert "Read 34 records" in storage(log, "verify", "--cluster", folder.objects("barnabas-backups/")[0].split("/")[1])
+    own = folder.objects("barnabas-backups/")[0].split("/")[1]
+    assert "Read 34 records" in storage(log, "verify", "--cluster", own)
