@@ -34,9 +34,9 @@ enable_testing()
 
 # A folder comes after those that it includes. cmake/layers.txt lists what each may include, and a
 # test checks every #include.
-foreach(folder common records protocol network network/http serde storage storage/remote storage/backup storage/simulation
-        controller/planner controller security dispatch client client/registry coordinators broker services
-        services/registry proxy proxy/http tools node node/simulation apps)
+foreach(folder common records protocol network network/http serde storage storage/remote storage/backup
+        storage/simulation controller/planner controller security dispatch client client/registry coordinators broker
+        services services/registry proxy proxy/http tools node node/simulation apps)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

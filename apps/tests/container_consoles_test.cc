@@ -291,7 +291,7 @@ TEST(ContainerConsoles, EachChangingRouteHasItsKind) {
        "updateFeature electLeaders reassignPartitions cancelReassignments abortTransaction "
        "abortHangingTransaction commitHangingTransaction alterGroupConfigs alterLogLevels rebalanceNodes "
        "removeNode setReplicas "
-       "cancelNodeChanges throttleNodeChanges "},
+       "cancelNodeChanges throttleNodeChanges startRestore "},
       {kCreateTopics, "createTopic "},
       {kDeleteTopics, "deleteTopic "},
       {kAlterTopics,

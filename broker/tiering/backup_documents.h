@@ -1,4 +1,4 @@
-// What a backup has besides records. storage/backup/codec.h has the format.
+// What a backup has besides records. storage/backup/backup_codec.h has the format.
 #pragma once
 
 #include "broker/configs/live_configs.h"

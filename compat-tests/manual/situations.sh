@@ -107,9 +107,8 @@ an_old_controller() {
 # Waits until the last point has so many offsets of orders, and the commits from before this call.
 backed_up() {
   until barnabas storage points --config server.properties 2>&1 | grep -q "orders .* $1 offsets"; do sleep 0.1; done
-  local began=$SECONDS
-  until awk -v most=$((SECONDS - began - 1)) '$1 == "barnabas_backup_age_seconds" && $2 < most { ok = 1 } END { exit !ok }' \
-    <(curl -s localhost:9080/metrics); do sleep 0.1; done
+  local began=$SECONDS younger='$1 == "barnabas_backup_age_seconds" && $2 < most { ok = 1 } END { exit !ok }'
+  until awk -v most=$((SECONDS - began - 1)) "$younger" <(curl -s localhost:9080/metrics); do sleep 0.1; done
 }
 
 a_backup() {

@@ -3,7 +3,7 @@
 
 #include <compare>
 
-#include "storage/backup/codec.h"
+#include "storage/backup/backup_codec.h"
 
 namespace barnabas::storage {
 

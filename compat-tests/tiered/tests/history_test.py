@@ -293,7 +293,7 @@ def test_commits_wait_for_records_that_only_the_leader_has(start):
     keeper = Log(log.service, log.store, "__remote_log_metadata")
     wait_backed_up(log.service)
     log.elect(keeper.leader())
-    node = log.follower()
+    node = next(one for one in reversed(log.service.brokers) if one is not log.leader())
     assert node.stop() == 0
     data = [{"Name": log.name, "PartitionData": [{"Index": 0, "Records": encode([b"only here"])}]}]
     assert log.ask_leader("Produce", {"Acks": 1, "TimeoutMs": 9000, "TopicData": data}, 9)["ErrorCode"] == 0

@@ -1,4 +1,4 @@
-#include "storage/backup/codec.h"
+#include "storage/backup/backup_codec.h"
 
 #include <zlib.h>
 
