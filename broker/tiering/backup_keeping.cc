@@ -126,7 +126,9 @@ void BackupKeeping::ask_for_starts() {
 BackupKeeping::Done BackupKeeping::sweep_abandoned_lines(const storage::BackupListing& listing,
                                                          std::int64_t from_ms) {
   const storage::PointName* oldest = listing.at(from_ms);
-  for (const storage::PointName* last = listing.points.data(); oldest != nullptr && last < oldest; ++last) {
+  // The kept points of a further abandoned line may need the same segments.
+  if (oldest == nullptr || oldest->term.line != listing.points.back().term.line) return {};
+  for (const storage::PointName* last = listing.points.data(); last < oldest; ++last) {
     if (last->term.line == last[1].term.line) continue;
     const auto point = storage::load_point(parts_.store, root_, *last);
     if (!point && point.error().kind == storage::StoreError::Kind::kUnavailable) return without_value(point);
@@ -142,11 +144,14 @@ BackupKeeping::Done BackupKeeping::sweep_abandoned_lines(const storage::BackupLi
       // The log may need a segment whose event it has lost.
       const auto known = parts_.segments.log_of(name);
       const auto now = keeper_.draft().logs.find(id);
-      for (const storage::RemoteSegment& segment : unknown->segments)
+      for (const storage::RemoteSegment& segment : unknown->segments) {
+        // The event of a later one may have come after catch_up().
+        if (unknown->times_ms.at(segment.id) >= last[1].time_ms) continue;
         if (is_gone || (now != keeper_.draft().logs.end() &&
                         (segment.end <= now->second.start || segment.start >= now->second.from ||
                          !known->all_with(std::max(segment.start, now->second.start)).empty())))
           if (auto done = objects.remove(segment); !done) return done;
+      }
       if (is_gone && !parts_.segments.has_events(name))
         if (auto done = objects.remove_state(); !done) return done;
     }

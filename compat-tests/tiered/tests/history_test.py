@@ -242,6 +242,7 @@ def test_the_only_replica_of_a_partition_is_lost(start, way, configs):
         eventually("it has no leader", lambda: log.state()["LeaderId"] < 0)
         assert "--force" in restore(log, "--topic", log.name, succeeds=False)
         log.service.brokers.pop()
+        log.service.addresses.pop()
         assert "has lost the offsets 14 to" in restore(log, "--topic", log.name, "--force", succeeds=False)
     else:
         start_all([node])
@@ -293,8 +294,8 @@ def test_commits_wait_for_records_that_only_the_leader_has(start):
     keeper = Log(log.service, log.store, "__remote_log_metadata")
     wait_backed_up(log.service)
     log.elect(keeper.leader())
-    node = next(one for one in reversed(log.service.brokers) if one is not log.leader())
-    assert node.stop() == 0
+    log.service.addresses = [log.leader().address]
+    assert log.follower().stop() == 0
     data = [{"Name": log.name, "PartitionData": [{"Index": 0, "Records": encode([b"only here"])}]}]
     assert log.ask_leader("Produce", {"Acks": 1, "TimeoutMs": 9000, "TopicData": data}, 9)["ErrorCode"] == 0
     committed(log, 2)
