@@ -96,9 +96,18 @@ void check_points(Disk& disk, History& history, const Plan& plan) try {
       }
     // Segments leave the store by the time of their deletion, which a point of a stalled backup does not
     // know.
-    for (const std::int64_t time_ms : times)
-      check_point(*store, read_state(*store, cluster, listing, time_ms), history,
-                  plan.history_ms == Plan::kWeekMs && times_reached("jump_clock") == 0);
+    for (const std::int64_t time_ms : times) {
+      const BackupState state = read_state(*store, cluster, listing, time_ms);
+      try {
+        check_point(*store, state, history,
+                    plan.history_ms == Plan::kWeekMs && times_reached("jump_clock") == 0);
+      } catch (const Setback& setback) {
+        // The collector may have taken the point meanwhile. It deletes points before their packs.
+        if (storage::load_point(*store, state.root(), *state.name))
+          violate("points_restore_their_past", concat(state.name->key(), ": ", setback.text));
+        throw;
+      }
+    }
   }
 } catch (const RestoreFailure& failure) {
   throw Setback{failure.what()};
