@@ -55,7 +55,7 @@ def rises(recorded: dict[str, Samples], measured: dict[str, Samples]) -> list[st
             f"{number(before)} to {number(now)}"
             for scenario, samples in measured.items()
             for figure, before in recorded[scenario]["barnabas"][0].items()
-            if figure.endswith(("instructions", "locks"))
+            if figure.split()[-1] in ("instructions", "locks")
             and not before / 2 <= (now := samples["barnabas"][0][figure]) <= 1.1 * before + 1]
 
 

@@ -51,7 +51,8 @@ class Report(unittest.TestCase):
 
     def test_a_rise_of_more_than_a_tenth_and_a_failed_count_are_reported(self):
         def counts(instructions, locks):
-            return {"count": {"barnabas": [{"instructions": instructions, "locks": locks}]}}
+            return {"count": {"barnabas": [{"instructions": instructions, "locks": locks,
+                                            "clocks": instructions / 10}]}}
 
         self.assertEqual(report.rises(counts(500, 2), counts(550, 3)), [])
         self.assertEqual(report.rises(counts(500, 2), counts(560, 1)),
