@@ -1,7 +1,5 @@
 #include "node/own_backup.h"
 
-#include <algorithm>
-
 #include "common/strings/text.h"
 #include "coordinators/internal_topics.h"
 #include "node/restore/history_view.h"
@@ -30,14 +28,6 @@ class OwnBackup final : public services::Backup {
   std::vector<std::string> restore(const services::RestoreRequest& request, const Print& print) override {
     const auto id = cluster();
     if (!id) return {"This cluster has no backup yet. Check that barnabas.backup.interval.ms is set."};
-    // Without a time, restore() would also take the tiered objects that another cluster has under this name.
-    if (!request.at_ms) {
-      const auto view = view_history(*store_, *id, std::nullopt);
-      if (!view) return {view.error().message};
-      if (std::ranges::count(view->topics, request.topic, &HistoryView::Topic::name) == 0 &&
-          std::ranges::count(view->deleted, request.topic, &HistoryView::DeletedTopic::name) == 0)
-        return {concat("The backup of this cluster has no topic ", request.topic, ".")};
-    }
     RestoreChoice choice{.topics = {request.topic}, .cluster = concat(*id), .at_ms = request.at_ms};
     if (request.target != request.topic) choice.new_name = request.target;
     const auto sender = request.is_dry_run ? nullptr : node_.own_client();
