@@ -376,9 +376,11 @@ def test_an_upgraded_cluster_can_be_restored_at_every_moment(start, tmp_path, bu
         eventually("it has a point", lambda: "/points/" in str(bucket.objects()))
         for key in bucket.objects("barnabas-takeover"):  # The disk is at another path.
             bucket.remove(key)
-        time.sleep(5)  # The collector runs.
+        # The collector runs meanwhile. A later point would let that of the drill expire after a second.
+        wait("the backup is late", lambda: "last complete backup" in node.log())
+        time.sleep(4)
         drill = start().service
-        restore(Log(drill, bucket), "--drill")
+        assert "may be missing" in restore(Log(drill, bucket), "--drill", succeeds=False)
         check_released(drill, bucket)
         drill.stop()
     eventually("the first format leaves", lambda: ".batches" not in str(bucket.objects()))

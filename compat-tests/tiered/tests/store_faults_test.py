@@ -62,7 +62,7 @@ def test_a_read_that_is_slower_than_the_wait_of_a_fetch_arrives(start, relay):
     """Issues 479, 584 and 696 of Aiven's plugin."""
     log = start().create().write(22).offloaded()
     before = len(log.leader().log())
-    with relay.fault("slow", "GET") as fault:
+    with relay.fault("slow", r"GET.*\.(log|indexes|rsm-manifest)$") as fault:
         log.check()
     assert 2 <= len(fault.hits) <= 8
     assert "ERROR" not in log.leader().log()[before:]
