@@ -177,8 +177,8 @@ int list_points(tools::Arguments arguments) try {
     print_history(node::restored_value(node::view_history(*access.store, id, access.choice.at_ms)),
                   options.has("all"));
     if (access.history_ms.value_or(INT64_MAX) >= newest.point.history_ms) continue;
-    const std::string expired =
-        storage::describe_expired(listing, newest.point, SystemClock().wall_ms() - *access.history_ms);
+    const std::string expired = storage::describe_expired(
+        listing, newest.point, listing.oldest_kept(SystemClock().wall_ms(), *access.history_ms));
     tools::print_line("barnabas.backup.retention.ms=", *access.history_ms, " would delete ",
                       expired.empty() ? "nothing now" : expired, '.');
   }

@@ -596,7 +596,8 @@ Result<void, AppendRefusal> Partition::follow_after(std::int32_t leader_epoch,
 }
 
 storage::StorageResult<void> Partition::lead_after(std::int32_t leader_epoch,
-                                                   const std::optional<storage::RemotePrefix>& past) {
+                                                   const std::optional<storage::RemotePrefix>& past,
+                                                   std::int64_t least_end) {
   {
     const ExclusiveLock role(role_);
     if (!leading_ || leader_epoch != leader_epoch_ || !awaits_remote_part_) return {};
@@ -605,6 +606,7 @@ storage::StorageResult<void> Partition::lead_after(std::int32_t leader_epoch,
         !done)
       return done;
     if (auto done = log_->assign_epoch(leader_epoch); !done) return done;
+    if (auto done = storage::skip_to(*log_, least_end, leader_epoch); !done) return done;
     log_->tiering().mark_original();
     if (auto done = log_->tiering().end_loading(); !done) return done;
     awaits_remote_part_ = false;

@@ -177,7 +177,8 @@ class Partition {
   // lead_after() has told it what the object store has, so that no offset is used twice.
   bool awaits_remote_part() const { return awaits_remote_part_.load(std::memory_order_acquire); }
   storage::StorageResult<void> lead_after(std::int32_t leader_epoch,
-                                          const std::optional<storage::RemotePrefix>& past);
+                                          const std::optional<storage::RemotePrefix>& past,
+                                          std::int64_t least_end = 0);
   // Runs a change of the log, or fails if the replica no longer awaits its remote part in this epoch.
   storage::StorageResult<void> while_awaiting(std::int32_t leader_epoch,
                                               FunctionRef<storage::StorageResult<void>()> change);

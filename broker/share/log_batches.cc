@@ -68,7 +68,8 @@ std::vector<LogBatch> log_batches(const Payload& records, std::int64_t from, std
     if (out.empty()) from = std::max(from, view.base_offset());
     if (view.base_offset() > from + most) break;
     LogBatch& batch = out.emplace_back();
-    batch.base_offset = view.base_offset();
+    // A member settles each offset that it gets, and an empty batch may stand for a billion.
+    batch.base_offset = view.count() == 0 ? view.last_offset() : view.base_offset();
     batch.last_offset = view.last_offset();
     batch.producer_id = view.producer_id();
     batch.is_transactional = view.is_transactional();

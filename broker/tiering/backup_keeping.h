@@ -1,8 +1,7 @@
 // The work of the backup's keeper, which is the leader of __remote_log_metadata-0.
 #pragma once
 
-#include "broker/tiering/tiering_parts.h"
-#include "storage/backup/keeper.h"
+#include "broker/tiering/backup_collector.h"
 
 namespace barnabas::broker {
 
@@ -30,10 +29,6 @@ class BackupKeeping {
  private:
   Done confirm();
   void define();
-  void warn_of_shorter_history();
-  void ask_for_starts();
-  Done sweep_abandoned_lines(const storage::BackupListing& listing, std::int64_t from_ms);
-  storage::StoreResult<bool> delete_expired();
 
   TieringParts& parts_;
   const Uuid cluster_;
@@ -42,7 +37,7 @@ class BackupKeeping {
   const std::int32_t epoch_ = partition_->leader_epoch();
   storage::Keeper keeper_;
   std::shared_ptr<const storage::BackupScope> scope_;
-  std::int64_t collect_at_ms_ = parts_.clock.monotonic_ms() + parts_.grace_ms();
+  BackupCollector collector_{parts_, cluster_, keeper_};
 };
 
 }  // namespace barnabas::broker

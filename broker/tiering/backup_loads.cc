@@ -66,14 +66,17 @@ class LeaderLoad {
     storage::Log& log = partition_.log();
     // Before lead_after(), which holds up changes of the metadata.
     auto led = log.flusher().flush();
-    if (led) led = partition_.lead_after(load_.leader_epoch, std::nullopt);
-    if (!led || !is_own() || log.log_end_offset() == 0) return as_store_result(led);
+    const std::int64_t end = log.log_end_offset();
+    const std::int64_t next = is_own() ? parts_.read_offsets.next_offset(partition_.name(), end) : 0;
+    if (led && !parts_.is_running) return storage::unavailable("The broker stops");
+    if (led) led = partition_.lead_after(load_.leader_epoch, std::nullopt, next);
+    if (!led || next == 0) return as_store_result(led);
     // A power loss must not bring the mark of the download back.
     (void)log.files().sync_directory(log.directory());
     backup_loads_logger.warn(
         "The log of ", partition_.name(),
-        " was empty, and has got the records in the object store. Any records from offset ",
-        log.log_end_offset(), " on were never uploaded, and are lost");
+        " was empty, and has got the records in the object store. Any records from offset ", end,
+        " on were never uploaded, and are lost. It continues at offset ", next);
     return {};
   }
 

@@ -8,6 +8,7 @@
 
 #include "broker/partition/partition_manager.h"
 #include "broker/shared_parts.h"
+#include "broker/tiering/read_offsets.h"
 #include "broker/tiering/segment_topic.h"
 #include "broker/tiering/store_health.h"
 #include "common/mutex.h"
@@ -64,6 +65,7 @@ struct TieringParts {
   storage::FencedStore store{*shared.environment.object_store, identity, claim, [this] { return cluster(); }};
   StoreHealth health{clock, partitions};
   std::atomic<bool> is_running = false;
+  ReadOffsets read_offsets{shared, sender, is_running};
   mutable Mutex mutex;
   std::map<Uuid, bool> ownership GUARDED_BY(mutex);
   // The last offset of the controller's log that this broker has applied. Set before `is_running`.

@@ -78,11 +78,6 @@ class BackupChooser {
     }
     chosen.listing = std::move(listings_.at(id));
     chosen.state = std::move(states_.at(id));
-    if (choice_.at_ms && !chosen.listing.points.empty() &&
-        chosen.listing.points.back().time_ms > SystemClock().wall_ms() + storage::kMostClockErrorMs)
-      chosen.problems.push_back(
-          concat("The newest point is of ", services::format_time(chosen.listing.points.back().time_ms),
-                 ". A clock is or was wrong, so later points may also be from before the wanted time."));
     if (!chosen.is_own) pass_over_cut_points(chosen);
     chosen.problems.insert(chosen.problems.end(), chosen.state.problems.begin(), chosen.state.problems.end());
     return chosen;
@@ -114,7 +109,8 @@ class BackupChooser {
       const storage::PointName* point = listing.at(point_of_copy(topic.id));
       if (choice_.new_name.value_or(topic.name) != topic.name || !is_wanted(name) || point == nullptr ||
           point->time_ms != point_of_copy(topic.id) ||
-          (choice_.at_ms && listing.at(*choice_.at_ms) != point) || (id == own_ && lacks_leader(topic)))
+          (choice_.at_ms && listing.time_by_clock(*choice_.at_ms) != point->time_ms) ||
+          (id == own_ && lacks_leader(topic)))
         continue;
       BackupState state = read_state(store_, id, listing, point->time_ms);
       const auto original = state.definitions.topics.find(name);
@@ -126,7 +122,7 @@ class BackupChooser {
 
   BackupState wanted_state(const Uuid& id) const {
     if (auto begun = begun_state(id)) return std::move(*begun);
-    BackupState state = read_state(store_, id, listings_.at(id), choice_.at_ms);
+    BackupState state = read_state_by_clock(store_, id, listings_.at(id), choice_.at_ms);
     if (choice_.at_ms || choice_.topics.size() != 1) return state;
     const std::string& name = *choice_.topics.begin();
     std::set<std::int64_t, std::greater<>> last_times;
@@ -135,8 +131,9 @@ class BackupChooser {
     bool is_found = state.definitions.topics.contains(name);
     for (const std::int64_t time_ms : last_times) {
       if (is_found) {  // A client may have created the topic again.
-        print_(concat("An earlier topic ", name, " was deleted. To get that one, add --at ",
-                      services::format_time(time_ms), '.'));
+        if (const storage::PointName* last = listings_.at(id).at(time_ms))
+          print_(concat("An earlier topic ", name, " was deleted. To get that one, add --at ",
+                        services::format_time(last->clock_ms()), '.'));
         continue;
       }
       BackupState last = read_state(store_, id, listings_.at(id), time_ms);
@@ -145,7 +142,7 @@ class BackupChooser {
                  !defined->second.configs.contains(controller::kRestoredTopic);
       if (!is_found) continue;
       print_(concat("Topic ", name, " was deleted after the point of ",
-                    services::format_time(last.point_ms()),
+                    services::format_time(last.definitions.written_ms),
                     ". Any records that it got in between are lost."));
       state = std::move(last);
     }
@@ -256,18 +253,19 @@ class BackupChooser {
     const BackupState& wanted = chosen.state;
     bool has_hole = false;
     const auto missing = cut_pack(wanted.point, chosen.listing, has_hole);
-    if (!missing || choice_.at_ms == wanted.point_ms()) return;
+    const std::int64_t wanted_ms = wanted.definitions.written_ms;
+    if (!missing || choice_.at_ms == wanted_ms) return;
     std::int64_t time_ms = wanted.point_ms();
     for (int count = 0; count < kMostPassedPoints && !has_hole; ++count) {
       BackupState earlier = read_state(store_, wanted.cluster, chosen.listing, time_ms - 1);
       if (!earlier.exists() || !has_wanted(earlier)) return;
       time_ms = earlier.point_ms();
       if (cut_pack(earlier.point, chosen.listing, has_hole)) continue;
-      const std::string text =
-          concat("The store lacks ", wanted.root(), *missing, ", so the points after ",
-                 services::format_time(time_ms), " are passed over. To take the last one as it is, add --at ",
-                 services::format_time(wanted.point_ms()), '.');
-      if (wanted.point_ms() - time_ms > std::max(kHarmlessMs, 3 * wanted.point.interval_ms))
+      const std::string text = concat("The store lacks ", wanted.root(), *missing, ", so the points after ",
+                                      services::format_time(earlier.definitions.written_ms),
+                                      " are passed over. To take the last one as it is, add --at ",
+                                      services::format_time(wanted_ms), '.');
+      if (wanted_ms - earlier.definitions.written_ms > std::max(kHarmlessMs, 3 * wanted.point.interval_ms))
         chosen.problems.push_back(text);
       else
         print_(text);

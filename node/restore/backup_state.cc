@@ -42,7 +42,7 @@ BackupState read_state(storage::ObjectStore& store, const Uuid& cluster,
     state.point = restored_value(std::move(point));
     state.definitions =
         restored_value(from_fields<broker::BackupDefinitions>(state.point.definitions, name.key()));
-    state.definitions.written_ms = name.time_ms;
+    state.definitions.written_ms = name.clock_ms();
     return state;
   }
   if (at_ms || std::ranges::none_of(listing.others, storage::is_of_first_format)) return state;

@@ -37,5 +37,12 @@ struct BackupState {
 // The last sound point at or before the time.
 BackupState read_state(storage::ObjectStore& store, const Uuid& cluster,
                        const storage::BackupListing& listing, std::optional<std::int64_t> at_ms);
+// The same for a time that a person has given.
+inline BackupState read_state_by_clock(storage::ObjectStore& store, const Uuid& cluster,
+                                       const storage::BackupListing& listing,
+                                       std::optional<std::int64_t> clock_ms) {
+  return read_state(store, cluster, listing,
+                    clock_ms ? std::optional(listing.time_by_clock(*clock_ms)) : std::nullopt);
+}
 
 }  // namespace barnabas::node

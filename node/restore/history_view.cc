@@ -30,15 +30,15 @@ storage::StoreResult<HistoryView> view_history(storage::ObjectStore& store, cons
       restored_value(storage::list_backup(store, storage::backup_root(cluster), storage::kPointsFolder));
   HistoryView view;
   for (const storage::PointName& name : listing.points)
-    view.points.push_back({name.time_ms, name.term.line, name.topics, name.bytes});
+    view.points.push_back({name.clock_ms(), name.term.line, name.topics, name.bytes});
   BackupState state = read_state(store, cluster, listing, std::nullopt);
   view.retention_ms = state.point.history_ms;
   for (const auto& [id, topic] : state.point.deleted)
     if (const storage::PointName* last = listing.at(topic.deleted_ms - 1))
-      view.deleted.push_back({topic.name, last->time_ms});
+      view.deleted.push_back({topic.name, last->clock_ms()});
   std::ranges::sort(view.deleted, {}, &HistoryView::DeletedTopic::last_ms);
-  if (at_ms) state = read_state(store, cluster, listing, at_ms);
-  if (state.name) view.shown_ms = state.point_ms();
+  if (at_ms) state = read_state_by_clock(store, cluster, listing, at_ms);
+  if (state.name) view.shown_ms = state.name->clock_ms();
   for (const auto& [name, topic] : state.definitions.topics)
     if (!is_internal_topic(name)) view.topics.push_back(topic_in_history(state.point, name, topic));
   return view;

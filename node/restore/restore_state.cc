@@ -70,33 +70,19 @@ void set_share_offsets(RestoreClient& client, const client::Coordinator& group,
     restored_value(entry.second);
 }
 
-// New records get the offsets of the lost ones, and a group with a later commit would skip them.
-void lower_commits(RestoreClient& client, const PlannedTopic& topic, RestorePlan& plan) {
+// The leaders have skipped these offsets.
+void name_lost_offsets(RestoreClient& client, const PlannedTopic& topic, RestorePlan& plan) {
   for (const client::GroupListing& group :
-       client.call(client::list_groups(client.call(client::find_brokers()).nodes))) {
-    const client::Coordinator coordinator{group.id};
-    const bool is_share = group.protocol == "share";
-    client::CommittedOffsets lower;
-    for (const auto& [name, offset] :
-         (is_share ? present_share_offsets : present_commits)(client, coordinator)) {
+       client.call(client::list_groups(client.call(client::find_brokers()).nodes)))
+    for (const auto& [name, offset] : (group.protocol == "share" ? present_share_offsets : present_commits)(
+             client, client::Coordinator{group.id})) {
       const auto number = static_cast<std::size_t>(name.partition);
-      if (name.topic != topic.stored.name || number >= topic.logs.size() || !topic.logs[number].is_planned ||
-          offset <= topic.logs[number].end)
-        continue;
-      lower[name] = {topic.logs[number].end};
-      plan.problems.push_back(concat(name, " has lost the offsets ", topic.logs[number].end, " to at least ",
-                                     offset - 1, ", which group ", group.id, " had read."));
+      if (name.topic == topic.stored.name && number < topic.logs.size() && topic.logs[number].is_planned &&
+          offset > topic.logs[number].end)
+        plan.problems.push_back(concat(name, " has lost the offsets ", topic.logs[number].end,
+                                       " to at least ", offset - 1, ", which group ", group.id,
+                                       " had read."));
     }
-    if (lower.empty()) continue;
-    try {
-      is_share ? set_share_offsets(client, coordinator, lower)
-               : client.call(client::commit_offsets(coordinator, lower));
-    } catch (const RestoreFailure& failure) {
-      plan.problems.push_back(concat("Stop group ", group.id,
-                                     ", and reset it to the first lost offset, or it may skip new records. ",
-                                     failure.what()));
-    }
-  }
 }
 
 }  // namespace
@@ -104,7 +90,7 @@ void lower_commits(RestoreClient& client, const PlannedTopic& topic, RestorePlan
 void restore_commits(RestoreClient& client, RestorePlan& plan, const PrintLine& print) {
   for (const PlannedTopic& topic : plan.topics)
     if (topic.stage == PlannedTopic::Stage::kServed && topic.way == PlannedTopic::Way::kRefill)
-      lower_commits(client, topic, plan);
+      name_lost_offsets(client, topic, plan);
   std::map<Uuid, const PlannedTopic*> served;
   for (const PlannedTopic& topic : plan.topics)
     if (topic.stage == PlannedTopic::Stage::kServed && topic.way != PlannedTopic::Way::kRefill)

@@ -6,9 +6,9 @@
 namespace barnabas::storage {
 
 struct Expiry {
-  // The state at this time and all later ones stay.
+  // The point of this `time_ms` and all later ones stay.
   std::int64_t from_ms = 0;
-  // What the cluster has now, if the store has refused that since before `from_ms`. The records that it lacks
+  // What the cluster has now, if the store has refused that for the whole history. The records that it lacks
   // then leave the newest point, too, so that a full store gets room for the next one.
   const Point* unsaved = nullptr;
   // If the operator has shortened the history since that point, so do all other records in their series.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <functional>
+#include <ranges>
 
 #include "common/logging.h"
 
@@ -33,6 +34,12 @@ StoreResult<void> Keeper::open(FunctionRef<StoreResult<void>()> confirm) {
   saved_ = *newest ? std::optional((*newest)->first) : std::nullopt;
   draft_ = *newest ? std::move((*newest)->second) : Point();
   name_.parent_ms = saved_ ? saved_->time_ms : 0;
+  // An earlier keeper may have seen the jump, too.
+  std::int64_t later_ms = clock_.wall_ms();
+  for (const PointName& name : listing->points | std::views::reverse) {
+    if (later_ms - name.clock_ms() > settings_.history_ms) distrust_clock(clock_.wall_ms() - later_ms);
+    later_ms = std::min(name.clock_ms(), clock_.wall_ms());
+  }
   if (!listing->points.empty()) {
     const PointName& last = listing->points.back();
     name_.time_ms = std::max(name_.time_ms, last.time_ms);
@@ -212,12 +219,16 @@ StoreResult<void> Keeper::save() {
     cuts_.erase(cuts_.begin(), newest.base());
   }
   mark_late();
+  const std::int64_t now_ms = clock_.wall_ms();
+  // A restore by time would not find such a point.
+  if (saved_ && saved_->clock_ms() > now_ms + kMostClockErrorMs) touch();
   if (unsaved_since_ms_) {
     draft_.interval_ms = settings_.interval_ms;
     draft_.history_ms = settings_.history_ms;
-    name_.time_ms = std::max(name_.time_ms + 1, clock_.wall_ms());
+    name_.time_ms = std::max(name_.time_ms + 1, now_ms);
     for (const auto& entry : draft_.members)
       name_.time_ms = std::max(name_.time_ms, entry.second.writer.joined_ms);
+    name_.ahead_ms = name_.time_ms - now_ms > kMostClockErrorMs ? name_.time_ms - now_ms : 0;
     name_.topics = std::ssize(draft_.topics);
     name_.bytes = 0;
     for (const auto& entry : draft_.logs) name_.bytes += entry.second.bytes();
@@ -247,6 +258,18 @@ void Keeper::review(const BackupListing& listing, std::int64_t kept_from_ms) {
   }
   for (const std::int32_t broker : leaders)
     if (draft_.members.contains(broker)) enrol(broker, draft_.members[broker].writer.token);
+}
+
+void Keeper::distrust_clock(std::int64_t age_ms) {
+  trusted_from_ms_ =
+      std::max(trusted_from_ms_,
+               clock_.monotonic_ms() - age_ms + std::min(settings_.history_ms, kLongestCollectionPauseMs));
+}
+
+bool Keeper::trusts_clock() {
+  const std::int64_t lead_ms = clock_.wall_ms() - clock_.monotonic_ms();
+  if (lead_ms - std::exchange(clock_lead_ms_, lead_ms) > settings_.history_ms) distrust_clock(0);
+  return clock_.monotonic_ms() >= trusted_from_ms_;
 }
 
 KeeperNote Keeper::note() const {

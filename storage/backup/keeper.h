@@ -18,6 +18,9 @@ struct BackupScope {
   std::map<PartitionById, std::int32_t> shares;  // the partitions with records or commits, and their epochs
 };
 
+// The most time for which the collector rests.
+inline constexpr std::int64_t kLongestCollectionPauseMs = 86'400'000;
+
 // For one leader epoch of the partition that names the keeper. One thread at a time, which may block. The
 // references outlive the object.
 class Keeper {
@@ -45,6 +48,10 @@ class Keeper {
   // listing lacks.
   void review(const BackupListing& listing, std::int64_t kept_from_ms);
 
+  // After a long rest, or with a clock that has jumped ahead, the whole history would expire at once. So
+  // nothing expires until the operator has had time to notice.
+  bool trusts_clock();
+
   // It has what the last successful save() has stored, and the ticket and the members of the draft.
   KeeperNote note() const;
   const Point& draft() const { return draft_; }
@@ -71,6 +78,7 @@ class Keeper {
   void complete(const Cut& cut);
   void mark_late();
   void touch();
+  void distrust_clock(std::int64_t age_ms);
 
   ObjectStore& store_;
   const std::string root_;
@@ -87,6 +95,8 @@ class Keeper {
   std::set<std::int32_t> heard_;                                           // since open()
   bool has_news_ = false;
   std::deque<Cut> cuts_;  // that are not complete, the oldest first
+  std::int64_t clock_lead_ms_ = clock_.wall_ms() - clock_.monotonic_ms();
+  std::int64_t trusted_from_ms_ = INT64_MIN;  // by the monotonic clock
   std::int64_t ticket_ = 0, overdue_ticket_ = 0;
   std::deque<std::pair<std::int64_t, std::int64_t>> young_tickets_;  // with their monotonic times
 };

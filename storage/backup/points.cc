@@ -28,14 +28,18 @@ std::vector<std::int64_t> numbers_in_key(std::string_view key, std::string_view 
 
 std::string PointName::key() const {
   return concat(kPointsFolder, term.line, '-', term.leader_epoch, '-', parent_ms, '-', time_ms, '-', topics,
-                '-', bytes);
+                '-', bytes, ahead_ms == 0 ? "" : concat('-', ahead_ms));
 }
 
 std::optional<PointName> PointName::parse(std::string_view key) {
   const auto at = numbers_in_key(key, kPointsFolder);
-  if (at.size() != 6) return std::nullopt;
-  const PointName name{
-      {static_cast<std::int32_t>(at[0]), static_cast<std::int32_t>(at[1])}, at[2], at[3], at[4], at[5]};
+  if (at.size() != 6 && at.size() != 7) return std::nullopt;
+  const PointName name{{static_cast<std::int32_t>(at[0]), static_cast<std::int32_t>(at[1])},
+                       at[2],
+                       at[3],
+                       at[4],
+                       at[5],
+                       at.size() == 7 ? at[6] : 0};
   return name.key() == key ? std::optional(name) : std::nullopt;
 }
 
@@ -81,6 +85,26 @@ void BackupListing::sort() {
 const PointName* BackupListing::at(std::int64_t time_ms) const {
   const auto later = std::ranges::upper_bound(points, time_ms, {}, &PointName::time_ms);
   return later == points.begin() ? nullptr : &*std::prev(later);
+}
+
+std::int64_t BackupListing::time_by_clock(std::int64_t clock_ms) const {
+  const PointName* best = nullptr;
+  for (const PointName& name : points)
+    if (name.clock_ms() <= clock_ms && (best == nullptr || name.clock_ms() >= best->clock_ms())) best = &name;
+  return best == nullptr ? -1 : best->time_ms;
+}
+
+// Points of the future have no known age, and leave with a later one. The first young point ends the search,
+// because the points after it only seem old if a clock was behind.
+std::int64_t BackupListing::oldest_kept(std::int64_t now_ms, std::int64_t history_ms) const {
+  std::int64_t time_ms = -1;
+  for (const PointName& name : points) {
+    if (name.clock_ms() <= now_ms - history_ms)
+      time_ms = name.time_ms;
+    else if (name.clock_ms() <= now_ms + kMostClockErrorMs)
+      break;
+  }
+  return time_ms;
 }
 
 std::optional<std::uint32_t> BackupListing::missing_pack(const Run& run) const {

@@ -16,20 +16,25 @@ struct Term {
   auto operator<=>(const Term&) const = default;
 };
 
-// A point that is further in the future shows that a clock is or was wrong.
+// If a point is further in the future, a clock is or was wrong.
 inline constexpr std::int64_t kMostClockErrorMs = 600'000;
 
 // A listing shows all of this.
 struct PointName {
   Term term;
   std::int64_t parent_ms = 0;  // of the point that the term has begun with
-  std::int64_t time_ms = 0;    // by the keeper's wall clock; each point has a later one
+  std::int64_t time_ms = 0;    // Each point has a later one, so it also names the point.
   std::int64_t topics = 0, bytes = 0;
+  std::int64_t ahead_ms = 0;  // by which `time_ms` is ahead of a wall clock that has gone back
 
+  // What the keeper's wall clock has shown. People see and give this time.
+  std::int64_t clock_ms() const { return time_ms - ahead_ms; }
   // Below the root of the backup. It sorts before the packs, so a copy in that order has all that it names.
   std::string key() const;
   static std::optional<PointName> parse(std::string_view key);
-  static auto fields(auto& it) { return std::tie(it.term, it.parent_ms, it.time_ms, it.topics, it.bytes); }
+  static auto fields(auto& it) {
+    return std::tie(it.term, it.parent_ms, it.time_ms, it.topics, it.bytes, it.ahead_ms);
+  }
   auto operator<=>(const PointName&) const = default;
 };
 
@@ -87,7 +92,11 @@ struct BackupListing {
   void sort();
   // The last point at or before the time, or null.
   const PointName* at(std::int64_t time_ms) const;
-  // The first pack of the run that the store lacks.
+  // These two return the `time_ms` of a point, or -1. The first finds the highest clock_ms() up to this one.
+  std::int64_t time_by_clock(std::int64_t clock_ms) const;
+  // The oldest point that must stay for the history.
+  std::int64_t oldest_kept(std::int64_t now_ms,
+                           std::int64_t history_ms) const;  // The first pack of the run that the store lacks.
   std::optional<std::uint32_t> missing_pack(const Run& run) const;
 };
 // `folder` is empty for all, or kPointsFolder.

@@ -57,4 +57,19 @@ StorageResult<void> abort_open_transactions(Log& log, std::int32_t leader_epoch)
   return log.flusher().flush();
 }
 
+StorageResult<void> skip_to(Log& log, std::int64_t end, std::int32_t leader_epoch) {
+  records::BatchOptions options;
+  options.base_offset = log.log_end_offset();
+  if (options.base_offset >= end) return {};
+  options.leader_epoch = leader_epoch;
+  // With a time, it is no filler, which replicas would try to repair.
+  options.timestamp_type = records::TimestampType::kLogAppendTime;
+  options.log_append_time_ms = log.clock().wall_ms();
+  const Buffer empty =
+      records::BatchBuilder(options).build(static_cast<std::int32_t>(end - options.base_offset - 1));
+  const records::BatchView batch(empty);
+  if (auto done = log.append_as_follower({&batch, 1}); !done) return std::unexpected(done.error());
+  return log.flusher().flush();
+}
+
 }  // namespace barnabas::storage

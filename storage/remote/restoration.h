@@ -19,5 +19,7 @@ StoreResult<std::optional<RemotePrefix>> newest_prefix(ObjectStore& store, Remot
 // Lets a leader's log continue after `prefix`. Aborts the transactions whose markers were not copied.
 StorageResult<void> lead_after(Log& log, const RemotePrefix& prefix, std::int32_t leader_epoch);
 StorageResult<void> abort_open_transactions(Log& log, std::int32_t leader_epoch);
+// Appends an empty batch if the log ends before `end`, which is less than 2^31 offsets ahead.
+StorageResult<void> skip_to(Log& log, std::int64_t end, std::int32_t leader_epoch);
 
 }  // namespace barnabas::storage

@@ -18,6 +18,45 @@ class BackupHistory : public ::testing::Test, public BackupWorld {
   BackedLog& first = add_log();
 };
 
+TEST_F(BackupHistory, AWrongClockNeitherErasesNorFreezesTheHistory) {
+  constexpr std::int64_t kYearMs = 365 * 86'400'000LL;
+  std::vector<std::pair<std::int64_t, Buffer>> states;
+  const auto write = [&] {
+    first.write(1);
+    rounds(1);
+    collect();
+    states.emplace_back(clock.wall_ms(), all_bytes(*first.log));
+  };
+  for (const std::int64_t error_ms : {kYearMs, -kYearMs, kYearMs}) {
+    states.clear();
+    write();
+    write();
+    clock.error_ms = error_ms;
+    write();
+    restart();
+    write();
+    clock.error_ms = 0;
+    write();
+    write();
+    for (const auto& [at_ms, bytes] : states)
+      EXPECT_EQ(restored(first.id(), listing().time_by_clock(at_ms)), bytes) << error_ms;
+    pass(kHistoryMs);
+    collect();
+    EXPECT_EQ(listing().points.size(), 1u) << error_ms;
+    EXPECT_EQ(listing().points.at(0).clock_ms(), states.back().first);
+  }
+}
+
+TEST_F(BackupHistory, AnIdleClusterGetsAPointWhenItsClockIsCorrected) {
+  clock.error_ms = 3'600'000;
+  first.write(1);
+  rounds(2);
+  clock.error_ms = 0;
+  rounds(2);
+  EXPECT_EQ(listing().points.size(), 2u);
+  EXPECT_EQ(listing().time_by_clock(clock.wall_ms()), listing().points.back().time_ms);
+}
+
 TEST_F(BackupHistory, ManyLogsShareOnePackAndAnIdleClusterWritesNothing) {
   for (int i = 0; i < 20; ++i) add_log().write(1);
   rounds(1);

@@ -28,6 +28,14 @@ struct BackedLog {
   std::int64_t stamp = 1000;
 };
 
+struct WrongClock final : Clock {
+  std::int64_t wall_ms() const override { return right.wall_ms() + error_ms; }
+  std::int64_t monotonic_ns() const override { return right.monotonic_ns(); }
+  void advance_ms(std::int64_t ms) { right.advance_ms(ms); }
+  ManualClock right;
+  std::int64_t error_ms = 0;
+};
+
 // The keeper is its only broker.
 class BackupWorld {
  public:
@@ -103,7 +111,7 @@ class BackupWorld {
   BackupListing listing() { return list_backup(store, "b/").value(); }
   void collect(const Point* unsaved = nullptr) {
     const BackupListing all = listing();
-    const std::int64_t from_ms = clock.wall_ms() - kHistoryMs;
+    const std::int64_t from_ms = keeper->trusts_clock() ? all.oldest_kept(clock.wall_ms(), kHistoryMs) : -1;
     for (const std::string& key : find_expired(store, "b/", all, {from_ms, unsaved}).value())
       store.objects.erase("b/" + key);
     keeper->review(all, from_ms);
@@ -133,7 +141,7 @@ class BackupWorld {
   }
 
   MemoryStore store;
-  ManualClock clock;
+  WrongClock clock;
   std::vector<std::unique_ptr<BackedLog>> logs;
   std::optional<Keeper> keeper;
   Report report;

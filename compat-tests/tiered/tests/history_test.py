@@ -234,7 +234,7 @@ def test_the_only_replica_of_a_partition_is_lost(start, way, configs):
         one.write(14)
     wait_backed_up(log.service)
     node = log.service.brokers[2]
-    committed(log, 14 if way == "empty node" else 20)
+    committed(log, 20)
     node.kill()
     shutil.rmtree(node.data)
     logs[1].write(2)
@@ -248,7 +248,48 @@ def test_the_only_replica_of_a_partition_is_lost(start, way, configs):
         start_all([node])
     for one in logs:
         one.write(2).check()
-    assert (logs[0].offset(END), committed(log)) == (16, 14)
+    assert (logs[0].offset(END), committed(log)) == (22, 20)
+
+
+def test_a_lost_partition_that_a_share_group_reads_skips_many_offsets(start):
+    log = start("one", BACKUP).create(UNTIERED).write(4)
+    wait_backed_up(log.service)
+    log.service.tool("share-groups", "--group", "jobs", "--topic", log.name, "--reset-offsets",
+                     "--to-offset", 2, "--execute")
+    node = log.leader()
+    node.stop()
+    shutil.rmtree(log.directory(node))
+    node.start()
+    assert log.offset(END) == 1_000_000_004
+    assert log.append(encode([b"new", b"newer"]))["ErrorCode"] == 0
+    assert [offset for offset, _ in log.consume()] == [0, 1, 2, 3, 1_000_000_004, 1_000_000_005]
+    consumer, offsets = ShareConsumer(log.service.of_librdkafka(group_id="jobs")), []
+    consumer.subscribe([log.name])
+    wait("all come", lambda: offsets.extend(one.offset() for one in consumer.poll(1)) or len(offsets) >= 4)
+    consumer.close()
+    assert sorted(offsets) == [2, 3, 1_000_000_004, 1_000_000_005]
+    wait_backed_up(log.service)
+    assert "Read 6 records" in storage(log, "verify")
+
+
+def test_the_history_goes_on_after_a_clock_has_run_ahead(start, tmp_path):
+    log = start("one", BACKUP, Folder(tmp_path / "store")).create(UNTIERED).write(2)
+    wait_backed_up(log.service)
+    node = log.leader()
+    node.stop()
+    point = max(log.store.root.glob("barnabas-backups/*/points/*"), key=lambda one: one.name.split("-")[3])
+    parts = point.name.split("-")
+    parts[3] = str(int(parts[3]) + 365 * 86_400_000)
+    point = point.rename(point.with_name("-".join(parts)))
+    node.start()
+    then = backed_up_now(log.write(2))
+    wait_backed_up(log.write(2).service)
+    restore(log, "--topic", log.name, "--as", "then", "--at", then)
+    assert Log(log.service, log.store, "then").offset(END) == 4
+    node.stop()
+    node.change(SHORT)
+    node.start()
+    wait("the point of the future has left", lambda: not point.exists())
 
 
 def test_a_share_group_continues_with_its_waiting_records(start):

@@ -9,6 +9,7 @@ from harness.rest import ask, call
 from harness.waiting import wait
 from tiered.health import has_store_finding, metric
 from tiered.log import END, LAST_COPIED, LOCAL_START, Log
+from tiered.losses import committed
 from tiered.stores import METADATA, Folder
 
 
@@ -38,12 +39,14 @@ def test_the_loss_of_epochs_and_inventory_keeps_the_start(start):
 @pytest.mark.parametrize("lost", ["partition", "partition and metadata"])
 def test_a_sole_replica_that_is_lost_continues_after_the_store(start, lost):
     log = start().create().write(34).offloaded()
+    end = committed(log, 34) if lost == "partition" else 30
     node = log.leader()
     node.stop()
     for folder in (log.directory(node), *(node.data.glob("__remote_log_*") if "metadata" in lost else ())):
         shutil.rmtree(folder)
     node.start()
-    assert log.offset(END) == 30
+    assert log.offset(END) == end
+    log.written = {at: value for at, value in log.written.items() if at < 30}
     log.write(14).offloaded().check()
     assert "never uploaded" in node.log()
 
