@@ -36,6 +36,15 @@ bool is_of_browser(const RequestHead& head) {
          (head.user_agent.starts_with("Mozilla/") && !head.user_agent.contains("PowerShell"));
 }
 
+// A page cannot make its browser pass for a program.
+bool is_of_program(const RequestHead& head) {
+  return !is_of_browser(head) && !head.has_headers_of_page;
+}
+
+bool is_for_all(Audience audience) {
+  return audience == Audience::kEverybody || audience == Audience::kMonitors || audience == Audience::kProbes;
+}
+
 Response wrong_type(const RequestHead& head) {
   const std::string sent = head.content_type.empty() ? "is missing" : concat("is '", head.content_type, "'");
   return error_response(415, concat("The content type must be application/json, but ", sent,
@@ -116,8 +125,8 @@ bool Gate::refuses_host(const RequestHead& head) const {
   // host.
   if (is_foreign_ && (access_.check_user || head.is_encrypted || head.host.empty())) return false;
   // Programs use names that this server cannot know, such as SERVICE.NAMESPACE.
-  if (is_foreign_ && !head.listener_is_local && !is_of_browser(head) && !head.has_headers_of_page)
-    return false;
+  const bool monitors = (is_for_all(head.audience) || head.is_scrape) && !changes_something(head.method);
+  if (is_of_program(head) && (monitors || (is_foreign_ && !head.listener_is_local))) return false;
   return !host_allowed(head.host);
 }
 
@@ -155,9 +164,7 @@ bool Gate::hides_names(const RequestHead& head) const {
 }
 
 bool Gate::is_open(const RequestHead& head) const {
-  if (head.audience == Audience::kReaders || head.audience == Audience::kTokenHolders ||
-      head.audience == Audience::kPrograms)
-    return false;
+  if (!is_for_all(head.audience)) return false;
   const bool has_names =
       head.audience == Audience::kMonitors || (head.audience == Audience::kProbes && head.has_query);
   return !(access_.hides_names && has_names && !head.peer_is_local);

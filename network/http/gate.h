@@ -32,6 +32,7 @@ struct RequestHead {
   bool has_headers_of_page = false;
   std::string peer = {};      // its address; empty behind a reverse proxy
   bool peer_is_self = false;  // it has the address that it called, so it is on this machine
+  bool is_scrape = false;     // the route answers in Prometheus' text format
 };
 
 // Protects the operator's browser from foreign web pages: they must not reach the endpoint through a host

@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "common/logging.h"
+#include "common/monitoring/metrics.h"
 #include "common/strings/text.h"
 #include "network/http/admission.h"
 #include "network/http/stream.h"
@@ -160,8 +161,9 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     const std::string method(view(head.method_string()));
     const bool is_forwarded =
         std::ranges::any_of(kHeadersOfProxies, [&head](const char* name) { return head.count(name) > 0; });
+    const auto match = core_->router().match(method, path_of(target));
     head_ = {.method = method,
-             .audience = core_->router().match(method, path_of(target)).audience,
+             .audience = match.audience,
              .host = header(wire::field::host),
              .origin = header(wire::field::origin),
              .authorization = header(wire::field::authorization),
@@ -175,7 +177,8 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
              .has_headers_of_page =
                  head.count(wire::field::accept_language) > 0 && head.count("Sec-Fetch-Mode") == 0,
              .peer = is_forwarded ? "" : address_,
-             .peer_is_self = calls_itself_ && !is_forwarded};
+             .peer_is_self = calls_itself_ && !is_forwarded,
+             .is_scrape = match.route != nullptr && match.route->content_type == MetricsWriter::kContentType};
     const Gate gate = core_->gate()(head_);
     if (auto refusal = gate.check(head_)) {
       if (gate.refuses_host(head_) && core_->may_log_refusal())

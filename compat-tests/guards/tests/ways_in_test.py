@@ -237,13 +237,30 @@ def test_no_port_serves_a_page_of_another_site(tmp_path, stack):
     proxy = Guard(tmp_path / "proxy", service.addresses[0], "", "admin_allowed_hosts: ['*.example.org']")
     for program in (own_registry, own_rest, proxy):
         stack.enter_context(program)
-    for url, path in ((registry, "/subjects"), (rest, "/topics"), (proxy.http, "/metrics"),
+    for url, path in ((registry, "/subjects"), (rest, "/topics"), (proxy.http, "/v3/clusters"),
                       (own_registry.url, "/subjects"), (own_rest.url, "/topics")):
         status, text = Caller(url).ask("GET", path, Host="other.example.com:8081")
         assert status == 403
         assert ("admin_allowed_hosts" if url == proxy.http else "admin.allowed.hosts") in text
         for host in ("schema-registry:8081", "proxy", "rest.kafka.svc.cluster.local", "kafka.example.org"):
             assert Caller(url).ask("GET", path, Host=host)[0] == 200, (url, host)
+
+
+@pytest.mark.quick
+def test_monitors_but_no_pages_may_use_any_name(tmp_path, stack):
+    exporter = f"http://127.0.0.1:{free_ports(1)[0]}"
+    service = stack.enter_context(running("one", tmp_path, {"barnabas.metrics.listeners": exporter}))
+    proxy = stack.enter_context(Guard(tmp_path / "proxy", service.addresses[0], ""))
+    node, host = service.endpoints[0], "kafka-1.example.com:9080"
+    shared = ["/metrics", "/livez", "/readyz", "/barnabas/v1/lag-metrics"]
+    for url, paths in ((node, [*shared, "/readyz/in-sync", "/v1/status/ready"]), (proxy.http, shared),
+                       (exporter, ["/", "/metrics", "/-/healthy"])):
+        for path in paths:
+            assert Caller(url).ask("GET", path, Host=host)[0] == 200, (url, path)
+            for page in ({"User-Agent": "Mozilla/5.0 (X11)"}, {"Accept-Language": ""}):
+                assert Caller(url).ask("GET", path, Host=host, **page)[0] == 403, (url, path)
+    for url in (node, proxy.http):
+        assert Caller(url).ask("GET", "/v3/clusters", Host=host)[0] == 403
 
 
 def test_programs_reach_the_registry_and_the_rest_proxy_by_any_name(tmp_path):

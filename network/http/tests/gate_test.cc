@@ -25,6 +25,24 @@ TEST(Gate, AllowsNamesThatNoOtherSiteCanHave) {
   EXPECT_EQ(refusal_of({.allowed_hosts = {"*"}}, {.method = "GET", .host = "any.name"}), 0);
 }
 
+TEST(Gate, ProgramsButNoPagesMonitorUnderAnyName) {
+  std::vector<RequestHead> heads = {{.method = "GET", .is_scrape = true}};
+  for (const Audience audience : kOpenAudiences) heads.push_back({.method = "GET", .audience = audience});
+  for (RequestHead& head : heads) {
+    EXPECT_EQ(refusal_of({}, head), 0) << "a probe of HTTP/1.0 names no host";
+    head.host = "kafka-1.example.com:9080";
+    EXPECT_EQ(refusal_of({}, head), 0);
+    RequestHead browser = head, disguised = head, script = head, change = head;
+    browser.user_agent = "Mozilla/5.0 (X11; Linux x86_64)";
+    disguised.has_headers_of_page = true;
+    script.origin = "http://" + head.host;
+    change.method = "POST";
+    for (const RequestHead& other : {browser, disguised, script, change})
+      EXPECT_EQ(refusal_of({}, other), 403);
+  }
+  EXPECT_EQ(refusal_of({.readers = Readers::kNone}, heads.front()), 401) << "the name grants no right";
+}
+
 TEST(Gate, ARouteForProgramsIsClosedToPages) {
   RequestHead head{.method = "DELETE", .audience = Audience::kPrograms, .host = "localhost"};
   EXPECT_EQ(refusal_of({}, head), 0);

@@ -46,10 +46,10 @@ using Safety = ApiTest;
 TEST_F(Safety, ForeignHostNamesAreRejected) {
   for (const char* host :
        {"Host: evil.example", "Host: evil.example:9080", "Host: localhost.evil.example", "Host:"})
-    EXPECT_EQ(ask("GET", "/livez", "", {host}).status, 403) << host;
+    EXPECT_EQ(ask("GET", kTopics, "", {host}).status, 403) << host;
   for (const char* host :
        {"Host: localhost", "Host: LOCALHOST:1", "Host: 127.0.0.1:9080", "Host: [::1]:9080", "Host: 10.0.0.7"})
-    EXPECT_EQ(ask("GET", "/livez", "", {host}).status, 200) << host;
+    EXPECT_EQ(ask("GET", kTopics, "", {host}).status, 200) << host;
 }
 
 TEST_F(Safety, ForeignOriginsAreRejected) {
@@ -92,7 +92,7 @@ TEST_F(TokenTest, EveryChangeNeedsTheToken) {
   EXPECT_EQ(changes, 0);
   EXPECT_EQ(ask("POST", kTopics, kNewTopic, {"Authorization: Bearer secret-token"}).status, 201);
   EXPECT_EQ(get("/topics").status, 200) << "reading from this machine needs no token";
-  EXPECT_EQ(ask("GET", "/livez", "", {"Host: Broker.Internal:9080"}).status, 200);
+  EXPECT_EQ(ask("GET", kTopics, "", {"Host: Broker.Internal:9080"}).status, 200);
 }
 
 TEST_F(Safety, UnknownPathsAndMethods) {
