@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from harness import calls
-from harness.broker import Broker
+from harness.broker import ROOT, Broker
 from harness.codec import frame
 from harness.records import batch_of
 from harness.waiting import eventually
@@ -143,9 +143,7 @@ def test_unread_share_fetches_do_not_stop_writers(few_files, stack):
 def little_memory(tmp_path):
     """A node that finds a limit of 64 MiB in its control group. The kernel does not enforce that limit."""
     node = Broker(tmp_path)
-    node.enter = ["unshare", "--map-root-user", "--mount", "bash", "-c",
-                  'mount -t tmpfs limits /sys/fs/cgroup && echo "$0" >/sys/fs/cgroup/memory.max && exec "$@"',
-                  str(64 * MIB)]
+    node.enter = [ROOT / "dev.d/with-memory-limit", str(64 * MIB)]
     with node:
         create_wide(node, 500)
         yield node

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from confluent_kafka import Producer
 
-from harness.broker import Broker, free_ports
+from harness.broker import ROOT, Broker, free_ports
 from harness.layouts import TOKEN
 from harness.rest import ask, call, cluster_url
 from harness.waiting import eventually
@@ -35,8 +35,7 @@ class Small(Broker):
         super().__init__(folder, {"barnabas.registry.listeners": self.registry, "admin.token": TOKEN,
                                   "barnabas.rest.listeners": self.rest, "offsets.topic.num.partitions": 1})
         self.endpoint = f"http://127.0.0.1:{self.admin_port}"
-        script = 'mount -t tmpfs none /sys/fs/cgroup && echo "$0" >/sys/fs/cgroup/memory.max && exec "$@"'
-        self.enter = ["unshare", "--map-root-user", "--mount", "bash", "-c", script, str(LIMIT)]
+        self.enter = [ROOT / "dev.d/with-memory-limit", str(LIMIT)]
 
     def check_peak(self):
         """Returns it in KiB."""
