@@ -27,7 +27,12 @@ services::cluster::DamagedReplica::State shown_state(broker::ReplicaDamage::Stat
 class OwnNode final : public services::Node {
  public:
   OwnNode(const node::Node& node, MetricsRegistry& metrics, const dispatch::OpenConnections& connections)
-      : node_(node), metrics_(metrics), connections_(connections) {}
+      : node_(node),
+        metrics_(metrics),
+        connections_(connections),
+        registration_(metrics.collect([this](MetricsWriter& writer) {
+          writer.gauge("barnabas_node_ready", "1 while /readyz answers with 200.", {}, trouble().empty());
+        })) {}
 
   std::int32_t id() const override { return node_.node_id(); }
   services::ClusterInfo cluster() const override {
@@ -83,6 +88,7 @@ class OwnNode final : public services::Node {
   mutable CatchUp catch_up_;
   MetricsRegistry& metrics_;
   const dispatch::OpenConnections& connections_;
+  MetricsRegistration registration_;
   // A scrape waits briefly for other brokers, and must not queue behind requests that wait for long.
   mutable WorkQueue scrapes_{work::kScrapes};
 };

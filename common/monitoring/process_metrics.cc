@@ -51,7 +51,9 @@ ProcessUse read_process_use() {
     ::clock_gettime(CLOCK_REALTIME, &now);
     const double booted_at = static_cast<double>(now.tv_sec - since_boot.tv_sec) +
                              static_cast<double>(now.tv_nsec - since_boot.tv_nsec) / 1e9;
-    use.started_at_seconds = booted_at + static_cast<double>(field(22)) / ticks;
+    // The clocks give a slightly different time at each reading, which monitors would take for a restart.
+    static const double started_at = booted_at + static_cast<double>(field(22)) / ticks;
+    use.started_at_seconds = started_at;
     use.virtual_bytes = field(23);
     use.resident_bytes = field(24) * ::sysconf(_SC_PAGESIZE);
   }
@@ -81,6 +83,7 @@ void write_version_metric(MetricsWriter& writer, std::string_view version) {
 
 void write_process_metrics(MetricsWriter& writer) {
   const ProcessUse use = read_process_use();
+  if (use.threads == 0) return;  // No descriptor was free to read them, and zeros would look like a restart.
   const auto number = [](std::int64_t value) { return static_cast<double>(value); };
   writer.counter("process_cpu_seconds_total", "User and system processor time.", {}, use.cpu_seconds);
   writer.gauge("process_resident_memory_bytes", "Memory in use.", {}, number(use.resident_bytes));

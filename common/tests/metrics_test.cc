@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <cmath>
 #include <limits>
@@ -227,6 +228,22 @@ TEST(ProcessMetrics, ReportThisProcess) {
   MetricsWriter writer;
   write_process_metrics(writer);
   EXPECT_THAT(writer.text(), HasSubstr("# TYPE process_cpu_seconds_total counter\n"));
+}
+
+TEST(ProcessMetrics, TheStartTimeNeverChanges) {
+  const double first = read_process_use().started_at_seconds;
+  for (int i = 0; i < 1000; ++i) ASSERT_EQ(read_process_use().started_at_seconds, first);
+}
+
+TEST(ProcessMetrics, AreLeftOutWhileNoDescriptorIsFree) {
+  rlimit usual{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &usual), 0);
+  const rlimit none{.rlim_cur = 0, .rlim_max = usual.rlim_max};
+  MetricsWriter writer;
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &none), 0);
+  write_process_metrics(writer);
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &usual), 0);
+  EXPECT_EQ(writer.text(), "");
 }
 
 }  // namespace

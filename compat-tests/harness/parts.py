@@ -27,6 +27,8 @@ PARTS = {
                     "the controls for tests, and the Python wheel", jobs=2),
     "console": Part("console/tests", "barnabas kafka browser prometheus",
                     "the console in Chromium; the doctor with real clients", jobs=2),
+    "alerts": Part("alerts/tests", "barnabas cluster prometheus",
+                   "outages of real nodes start and end the alerts of a real Prometheus", jobs=2),
     "rest-proxy": Part("rest_proxy/tests", "barnabas kafka chroot cluster",
                        "the REST Proxy, in a broker and beside every layout", jobs=2),
     "manual": Part("manual/tests", "barnabas kafka-python chroot cluster compose",

@@ -1,30 +1,55 @@
-# Alert rules for Prometheus. Each cluster needs its own job; see docs/operations.md.
+# Alert rules for Prometheus. They expect jobs like that in prometheus.yml.
 groups:
   - name: barnabas
     rules:
-      - alert: BarnabasDown
-        expr: up == 0 and on (job, instance) last_over_time(barnabas_build_info[1d])
+      - alert: BarnabasNotScraped
+        expr: absent(barnabas_build_info)
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer scrapes."
+          summary: "No node or proxy of Barnabas answers scrapes. See the page Targets of Prometheus."
+      - alert: BarnabasDown
+        expr: up == 0 and on (job) (up{barnabas!=""} or last_over_time(barnabas_build_info[1d]))
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is down, cannot finish its start, or refuses scrapes."
       - alert: BarnabasRestarting
-        expr: resets(process_cpu_seconds_total[30m]) >= 3 and on (job, instance) barnabas_build_info
+        expr: |
+          changes(process_start_time_seconds[30m]) >= 3
+          and on (job, instance) last_over_time(barnabas_build_info[30m])
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} restarts again and again. Read its log."
+      # A node can remember a leader that is gone, or answer no scrape while it waits for one. So this asks for a sign of life.
       - alert: BarnabasNoController
-        expr: max by (job) (kafka_server_raft_metrics_current_leader) < 0
+        expr: |
+          count by (job) (up{barnabas="node"} or kafka_controller_kafkacontroller_lastappliedrecordlagms)
+          unless on (job) kafka_controller_kafkacontroller_lastappliedrecordlagms < 5000
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }} has no active controller. Start a majority of the controllers."
+          summary: "No node of {{ $labels.job }} reports an active controller. A majority of the controllers must run and reach each other."
+      - alert: BarnabasNotReady
+        expr: |
+          (barnabas_node_ready == 0 or kafka_controller_kafkacontroller_lastappliedrecordlagms > 10000)
+          unless on (job, instance) barnabas_node_set_aside > 0
+          unless on (job) ALERTS{alertname="BarnabasNoController"}
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} runs, but is not ready or reaches no controller. See its /readyz and its log."
+      - alert: BarnabasConnectionsRefused
+        expr: sum by (job, instance) (increase(kafka_server_socket_server_metrics_connection_refused_total[5m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has refused connections at a limit. Run barnabas doctor."
       - alert: BarnabasDeadVoter
         expr: max by (job, voter) (barnabas_quorum_voter_silence_seconds) > 10
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Controller {{ $labels.voter }} is down. Start it, or use barnabas nodes remove."
+          summary: "Controller {{ $labels.voter }} is down, hangs or is cut off. Run barnabas nodes status."
       - alert: BarnabasFencedBroker
         expr: max by (job) (kafka_controller_kafkacontroller_fencedbrokercount) > 0
         for: 5m
@@ -61,6 +86,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot repair a damaged replica. Run barnabas doctor."
+      - alert: BarnabasReplicasDiffer
+        expr: kafka_server_replicamanager_differingreplicas > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has other records than the leader of a partition. Run barnabas doctor."
       - alert: BarnabasOfflineDirectory
         expr: kafka_log_logmanager_offlinelogdirectorycount > 0
         labels: {severity: critical}

@@ -3,26 +3,44 @@ rule_files: [alerts.yml]
 tests:
   - interval: 1m
     input_series:
-      - series: up{job="sick",instance="a"}
-        values: 0+0x70
-      - series: up{job="well",instance="a"}
-        values: 0+0x70
       - series: barnabas_build_info{job="sick",instance="a"}
+        values: 1+0x30 stale
+    alert_rule_test:
+      - alertname: BarnabasNotScraped
+        eval_time: 30m
+      - alertname: BarnabasNotScraped
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "No node or proxy of Barnabas answers scrapes. See the page Targets of Prometheus."}
+  - interval: 1m
+    input_series:
+      - series: up{job="sick",instance="a",barnabas="proxy"}
+        values: 0+0x70
+      - series: up{job="sick without a label",instance="b"}
+        values: 0+0x70
+      - series: barnabas_build_info{job="sick without a label",instance="a"}
         values: 1 stale
+      - series: up{job="of another product",instance="a"}
+        values: 0+0x70
     alert_rule_test:
       - alertname: BarnabasDown
         eval_time: 65m
         exp_alerts:
-          - exp_labels: {severity: critical, job: sick, instance: a}
-            exp_annotations: {summary: "a does not answer scrapes."}
+          - exp_labels: {severity: critical, job: sick, instance: a, barnabas: proxy}
+            exp_annotations: {summary: "a is down, cannot finish its start, or refuses scrapes."}
+          - exp_labels: {severity: critical, job: sick without a label, instance: b}
+            exp_annotations: {summary: "b is down, cannot finish its start, or refuses scrapes."}
+      - alertname: BarnabasNoController
+        eval_time: 65m
   - interval: 1m
     input_series:
-      - series: process_cpu_seconds_total{job="sick",instance="a"}
-        values: 0+1x50 1 2 1 2 1+1x15
-      - series: process_cpu_seconds_total{job="well",instance="a"}
-        values: 0+1x50 1+1x19
+      - series: process_start_time_seconds{job="sick",instance="a"}
+        values: 1+0x50 2 3 4 stale
+      - series: process_start_time_seconds{job="well",instance="a"}
+        values: 1+0x50 2+0x19
       - series: barnabas_build_info{job="sick",instance="a"}
-        values: 1+0x70
+        values: 1+0x53 stale
       - series: barnabas_build_info{job="well",instance="a"}
         values: 1+0x70
     alert_rule_test:
@@ -33,16 +51,55 @@ tests:
             exp_annotations: {summary: "a restarts again and again. Read its log."}
   - interval: 1m
     input_series:
-      - series: kafka_server_raft_metrics_current_leader{job="sick",instance="a"}
-        values: -1+0x70
-      - series: kafka_server_raft_metrics_current_leader{job="well",instance="a"}
-        values: 0+0x70
+      - series: kafka_controller_kafkacontroller_lastappliedrecordlagms{job="sick",instance="a"}
+        values: 0+60000x70
+      - series: kafka_controller_kafkacontroller_lastappliedrecordlagms{job="well",instance="a"}
+        values: 0+60000x70
+      - series: kafka_controller_kafkacontroller_lastappliedrecordlagms{job="well",instance="b"}
+        values: 500+0x70
     alert_rule_test:
       - alertname: BarnabasNoController
         eval_time: 65m
         exp_alerts:
           - exp_labels: {severity: critical, job: sick}
-            exp_annotations: {summary: "sick has no active controller. Start a majority of the controllers."}
+            exp_annotations:
+              summary: "No node of sick reports an active controller. A majority of the controllers must run and reach each other."
+  - interval: 1m
+    input_series:
+      - series: barnabas_node_ready{job="sick",instance="a"}
+        values: 0+0x70
+      - series: barnabas_node_ready{job="well",instance="a"}
+        values: 1+0x64 0
+    alert_rule_test:
+      - alertname: BarnabasNotReady
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: sick, instance: a}
+            exp_annotations: {summary: "a runs, but is not ready or reaches no controller. See its /readyz and its log."}
+  - interval: 1m
+    input_series:
+      - series: kafka_server_socket_server_metrics_connection_refused_total{job="sick",instance="a",listener="A"}
+        values: 0+1x70
+      - series: kafka_server_socket_server_metrics_connection_refused_total{job="well",instance="a",listener="A"}
+        values: 0+1x50 50+0x19
+    alert_rule_test:
+      - alertname: BarnabasConnectionsRefused
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sick, instance: a}
+            exp_annotations: {summary: "a has refused connections at a limit. Run barnabas doctor."}
+  - interval: 1m
+    input_series:
+      - series: kafka_server_replicamanager_differingreplicas{job="sick",instance="a"}
+        values: 1+0x70
+      - series: kafka_server_replicamanager_differingreplicas{job="well",instance="a"}
+        values: 0+0x64 1
+    alert_rule_test:
+      - alertname: BarnabasReplicasDiffer
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: sick, instance: a}
+            exp_annotations: {summary: "a has other records than the leader of a partition. Run barnabas doctor."}
   - interval: 1m
     input_series:
       - series: barnabas_quorum_voter_silence_seconds{job="sick",instance="a",voter="3"}
@@ -54,7 +111,7 @@ tests:
         eval_time: 65m
         exp_alerts:
           - exp_labels: {severity: warning, job: sick, voter: 3}
-            exp_annotations: {summary: "Controller 3 is down. Start it, or use barnabas nodes remove."}
+            exp_annotations: {summary: "Controller 3 is down, hangs or is cut off. Run barnabas nodes status."}
   - interval: 1m
     input_series:
       - series: kafka_controller_kafkacontroller_fencedbrokercount{job="sick",instance="a"}
