@@ -143,8 +143,8 @@ def test_our_variables_apply_under_every_start_command(container, command):
     if not command:
         container.put("/bitnami/kafka/config/server.properties", FILE)
     container.start({"KAFKA_ADMIN_ALLOWED_HOSTS": "own.example.com"}, *command.split())
-    container.run("curl -fs -H 'Host: own.example.com' localhost:9080/v3/clusters")
-    container.run("! curl -fs -H 'Host: other.example.com' localhost:9080/v3/clusters")
+    container.run("curl -fs -A Mozilla/5.0 -H 'Host: own.example.com' localhost:9080/livez")
+    container.run("! curl -fs -A Mozilla/5.0 -H 'Host: other.example.com' localhost:9080/livez")
 
 
 @pytest.mark.parametrize("more", [{}, {"KAFKA_ZOOKEEPER_CONNECT": "localhost:2181"}], ids=["kraft", "zk"])
