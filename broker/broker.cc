@@ -14,6 +14,7 @@
 #include "broker/leader_hints.h"
 #include "broker/node_state.h"
 #include "broker/observations.h"
+#include "broker/partition/planned_moves.h"
 #include "broker/replication/replica_comparisons.h"
 #include "broker/served_apis.h"
 #include "broker/tiering/tiered_storage.h"
@@ -187,6 +188,7 @@ void Broker::make_moves() {
             node_id_, broker_epoch(), {replica},
             [done = std::move(done)](const controller::ApiError& error) mutable { done(error.ok()); });
       }});
+  planned_moves_ = std::make_unique<PlannedDirectoryMoves>(node_id_, logs_, *moves_);
 }
 
 void Broker::make_repairs() {
@@ -382,8 +384,12 @@ void Broker::publish(const std::shared_ptr<const controller::MetadataImage>& ima
   coordinators_.share_partitions.drop_outdated();
   if (tiering_ && !(changes.topics.empty() && changes.configs.empty())) tiering_->metadata_changed();
   if (broker_epoch() < 0) return;
-  if (changes.configs.contains({controller::kNoteType, controller::kSurveyNotes}))
+  const bool is_surveyed = changes.configs.contains({controller::kNoteType, controller::kSurveyNotes});
+  if (is_surveyed)
     if (const auto survey = controller::newest_survey(*image)) reporter_.answer_survey(*survey);
+  // The controller surveys regularly while moves run.
+  if (is_surveyed || changes.configs.contains({controller::kNoteType, controller::kDirectoryNotes}))
+    planned_moves_->follow(*image);
   assign_directories(changes);
   if (!changes.brokers.empty()) membership_->brokers_changed();
 }

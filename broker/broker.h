@@ -35,6 +35,7 @@ namespace barnabas::broker {
 
 class ComparisonAnswers;
 class OwnClient;
+class PlannedDirectoryMoves;
 class ReplicaComparisons;
 class TieredStorage;
 
@@ -130,10 +131,11 @@ class Broker {
   std::unique_ptr<Membership> membership_;  // null if this node is no broker
   std::unique_ptr<TieredStorage> tiering_;  // null unless it is enabled
   std::unique_ptr<Replication> replication_;
-  ReplicaReporter reporter_{environment_.scheduler, logs_, [this](controller::ReplicaReport report) {
+  ReplicaReporter reporter_{environment_.scheduler, logs_, quotas_, [this](controller::ReplicaReport report) {
                               if (broker_epoch() >= 0) membership_->report(std::move(report));
                             }};
   std::shared_ptr<ReplicaMoves> moves_;
+  std::unique_ptr<PlannedDirectoryMoves> planned_moves_;
   std::shared_ptr<ReplicaRepairs> repairs_;
   std::unique_ptr<ComparisonAnswers> comparison_answers_;
   std::unique_ptr<ReplicaComparisons> comparisons_;

@@ -32,7 +32,14 @@ bool ReplicationQuota::is_exceeded() const {
   double bytes = 0;
   for (const Sample& sample : samples_) bytes += static_cast<double>(sample.bytes);
   const std::int64_t passed_ms = std::max(now_ms - samples_.front().begin_ms, limits_.length_ms);
-  return bytes * 1000 / static_cast<double>(passed_ms) > static_cast<double>(rate_);
+  if (bytes * 1000 / static_cast<double>(passed_ms) <= static_cast<double>(rate_)) return false;
+  exceeded_ms_ = now_ms;
+  return true;
+}
+
+bool ReplicationQuota::has_held_back() const {
+  const MutexLock lock(mutex_);
+  return exceeded_ms_ && clock_.monotonic_ms() - *exceeded_ms_ < limits_.count * limits_.length_ms;
 }
 
 }  // namespace barnabas::broker

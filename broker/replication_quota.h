@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <limits>
+#include <optional>
 
 #include "common/clock.h"
 #include "common/mutex.h"
@@ -25,6 +26,8 @@ class ReplicationQuota {
   void set_rate(std::int64_t bytes_per_second);
   void record(std::int64_t bytes);
   bool is_exceeded() const;
+  // Whether is_exceeded() has been true within the time of the samples.
+  bool has_held_back() const;
 
  private:
   struct Sample {
@@ -38,6 +41,7 @@ class ReplicationQuota {
   mutable Mutex mutex_;
   std::int64_t rate_ GUARDED_BY(mutex_) = kUnlimited;
   mutable std::deque<Sample> samples_ GUARDED_BY(mutex_);
+  mutable std::optional<std::int64_t> exceeded_ms_ GUARDED_BY(mutex_);
 };
 
 // Of one broker. A rate counts all replicas together.

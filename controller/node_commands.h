@@ -34,12 +34,29 @@ struct LeaderlessLog {
   bool operator==(const LeaderlessLog&) const = default;
 };
 
+// An online log directory. Its space is -1 if unknown. Replicas that wait for their deletion count as free.
+struct DirectorySpace {
+  Uuid id;
+  std::int64_t total_bytes = -1;
+  std::int64_t free_bytes = -1;
+  bool is_cordoned = false;
+  bool operator==(const DirectorySpace&) const = default;
+};
+
 // A broker's answer to a survey (node_notes.h). The space is that of all its log directories, or -1.
 struct DiskUsage {
   std::int64_t survey = -1;
   std::int64_t total_bytes = -1;
   std::int64_t free_bytes = -1;
   std::map<TopicPartition, std::int64_t> logs = {};  // the bytes of those that are not empty
+  // Brokers up to 0.3.0 report nothing from here on.
+  std::map<TopicPartition, std::int64_t> copies = {};  // the same for copies in another directory
+  std::vector<DirectorySpace> directories = {};
+  bool has_failed_directory = false;
+  // Whether these throttles have held back a copy in the last seconds.
+  bool throttles_receiving = false;
+  bool throttles_sending = false;
+  bool throttles_directory_moves = false;
   bool operator==(const DiskUsage&) const = default;
 };
 

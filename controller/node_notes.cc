@@ -4,6 +4,21 @@
 
 namespace barnabas::controller {
 
+std::string PlannedDirectory::key() const {
+  return concat(topic_id, " ", partition, " ", broker);
+}
+
+std::vector<PlannedDirectory> planned_directories(const MetadataImage& image) {
+  std::vector<PlannedDirectory> all;
+  const auto notes = image.configs({kNoteType, kDirectoryNotes});
+  for (const auto& [key, value] : *notes)
+    if (const std::vector<std::string> words = split(key, ' '); words.size() == 3)
+      all.push_back({Uuid::parse(words[0]).value_or(Uuid()),
+                     parse_number<std::int32_t>(words[1]).value_or(-1),
+                     parse_number<std::int32_t>(words[2]).value_or(-1), Uuid::parse(value).value_or(Uuid())});
+  return all;
+}
+
 std::string removal_key(std::int32_t node) {
   return concat("remove ", node);
 }

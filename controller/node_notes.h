@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "controller/zookeeper_notes.h"
 
@@ -15,6 +16,19 @@ inline constexpr const char* kChangeNotes = "barnabas.changes";
 inline constexpr const char* kRemovedNotes = "barnabas.removed";
 // Each new value of kSurveyKey asks the brokers for one DiskUsage.
 inline constexpr const char *kSurveyNotes = "barnabas.survey", *kSurveyKey = "id";
+
+// The directories to which running moves take replicas within their brokers.
+inline constexpr const char* kDirectoryNotes = "barnabas.directories";
+
+struct PlannedDirectory {
+  Uuid topic_id;
+  std::int32_t partition = 0;
+  std::int32_t broker = -1;
+  Uuid directory;  // the value of the note
+
+  std::string key() const;
+};
+std::vector<PlannedDirectory> planned_directories(const MetadataImage& image);
 
 // The key of a node's removal in kChangeNotes.
 std::string removal_key(std::int32_t node);

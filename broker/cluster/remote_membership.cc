@@ -44,12 +44,25 @@ void put_disk_usage(const controller::DiskUsage& usage, protocol::BrokerHeartbea
   request.survey_id = usage.survey;
   request.total_bytes = usage.total_bytes;
   request.free_bytes = usage.free_bytes;
-  for (const auto& [name, bytes] : usage.logs) {
-    auto& log = request.log_sizes.emplace_back();
-    log.topic = name.topic;
-    log.partition_index = name.partition;
-    log.bytes = bytes;
+  for (const bool is_copy : {false, true})
+    for (const auto& [name, bytes] : is_copy ? usage.copies : usage.logs) {
+      auto& log = request.log_sizes.emplace_back();
+      log.topic = name.topic;
+      log.partition_index = name.partition;
+      log.bytes = bytes;
+      log.is_copy = is_copy;
+    }
+  for (const controller::DirectorySpace& directory : usage.directories) {
+    auto& space = request.log_dir_spaces.emplace_back();
+    space.id = directory.id;
+    space.total_bytes = directory.total_bytes;
+    space.free_bytes = directory.free_bytes;
+    space.is_cordoned = directory.is_cordoned;
   }
+  request.has_failed_log_dir = usage.has_failed_directory;
+  request.throttles_receiving = usage.throttles_receiving;
+  request.throttles_sending = usage.throttles_sending;
+  request.throttles_log_dir_moves = usage.throttles_directory_moves;
 }
 
 }  // namespace

@@ -32,6 +32,23 @@ controller::BrokerDescription description_of(protocol::BrokerRegistrationRequest
   return broker;
 }
 
+controller::DiskUsage disk_usage_in(const protocol::BrokerHeartbeatRequest& request) {
+  // These keep sums from overflowing.
+  constexpr std::int64_t kMaxLogBytes = std::int64_t{1} << 46, kMaxDirectoryBytes = std::int64_t{1} << 52;
+  controller::DiskUsage usage{request.survey_id, request.total_bytes, request.free_bytes};
+  for (const auto& log : request.log_sizes)
+    (log.is_copy ? usage.copies : usage.logs)[{log.topic, log.partition_index}] =
+        std::clamp<std::int64_t>(log.bytes, 0, kMaxLogBytes);
+  for (const auto& space : request.log_dir_spaces)
+    usage.directories.push_back({space.id, std::min(space.total_bytes, kMaxDirectoryBytes),
+                                 std::min(space.free_bytes, kMaxDirectoryBytes), space.is_cordoned});
+  usage.has_failed_directory = request.has_failed_log_dir;
+  usage.throttles_receiving = request.throttles_receiving;
+  usage.throttles_sending = request.throttles_sending;
+  usage.throttles_directory_moves = request.throttles_log_dir_moves;
+  return usage;
+}
+
 }  // namespace
 
 void handle_broker_registration(const dispatch::RequestContext& context, const NodeService& service,
@@ -91,13 +108,7 @@ void handle_broker_heartbeat(const dispatch::RequestContext& context, const Node
     beat.replicas.leaderless.push_back({log.topic_id, log.partition_index, log.leader_epoch, log.last_epoch,
                                         log.last_epoch_start_offset, log.end_offset, log.damage_start_offset,
                                         log.damage_end_offset, log.end_offset_after_cut});
-  if (request.survey_id >= 0) {
-    constexpr std::int64_t kMaxLogBytes = std::int64_t{1} << 46;  // keeps sums from overflowing
-    beat.replicas.usage = controller::DiskUsage{request.survey_id, request.total_bytes, request.free_bytes};
-    for (auto& log : request.log_sizes)
-      beat.replicas.usage->logs[{std::move(log.topic), log.partition_index}] =
-          std::clamp<std::int64_t>(log.bytes, 0, kMaxLogBytes);
-  }
+  if (request.survey_id >= 0) beat.replicas.usage = disk_usage_in(request);
   service.controller.heartbeat(
       std::move(beat),
       [reply = std::move(reply)](controller::ApiResult<controller::HeartbeatReply> heard) mutable {

@@ -1,6 +1,8 @@
 #include "broker/partition/partition_manager.h"
 
+#include "common/contains.h"
 #include "common/logging.h"
+#include "controller/managers/partition_change.h"
 
 namespace barnabas::broker {
 namespace {
@@ -171,9 +173,15 @@ void PartitionManager::apply(const controller::MetadataImage& image, const std::
       continue;
     }
     next->is_here[index] = true;
+    const bool is_renewed = (!slot || slot->log().is_offline()) && may_renew({name, number}, *partition);
+    if (is_renewed && slot) {
+      manager_logger.info("Copying ", slot->name(), " again, because its log directory has failed");
+      retire(std::exchange(slot, nullptr));
+    }
     // A replica that has just moved here is as new as that of a new partition.
     if (!slot)
-      slot = open(*wanted, number, *partition, rules, may_be_new && !(is_known && known->is_here[index]));
+      slot = open(*wanted, number, *partition, rules,
+                  is_renewed || (may_be_new && !(is_known && known->is_here[index])));
     if (slot) slot->apply(*partition);
     next->partitions[index] = std::move(slot);
   }
@@ -186,6 +194,13 @@ void PartitionManager::apply(const controller::MetadataImage& image, const std::
   if (on_role_)
     for (const auto& partition : shown->partitions)
       if (partition) on_role_(partition);
+}
+
+bool PartitionManager::may_renew(const TopicPartition& name, const controller::PartitionImage& image) const {
+  if (!controller::can_do_without(image, broker_id_)) return false;
+  const std::vector<Uuid> online = logs_.log_dirs().online_ids();
+  const auto present = logs_.directory_of(name);
+  return contains(online, image.directory_of(broker_id_)) && !(present && contains(online, *present));
 }
 
 std::shared_ptr<Partition> PartitionManager::open(const controller::TopicImage& topic, std::int32_t number,

@@ -95,6 +95,8 @@ class PartitionManager {
   void retire(const std::shared_ptr<Partition>& partition);
   // The same for a replica whose log could not be opened.
   void remove_unopened(const TopicPartition& name);
+  // Whether the replica has no log in an online directory, and the controller wants an empty one there.
+  bool may_renew(const TopicPartition& name, const controller::PartitionImage& image) const;
   std::shared_ptr<Partition> open(const controller::TopicImage& topic, std::int32_t number,
                                   const controller::PartitionImage& image,
                                   std::shared_ptr<const TopicRules> rules, bool is_new);

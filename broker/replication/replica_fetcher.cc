@@ -157,6 +157,8 @@ void ReplicaFetcher::count_silence() {
 
 std::optional<WantedRecords> ReplicaFetcher::wanted(const Source& source, Time now) const {
   if (source.not_before > now || !source.partition->can_copy()) return std::nullopt;
+  // A fetch would tell the leader that the replica still has its records.
+  if (source.partition->log().is_offline()) return std::nullopt;
   if (environment_.is_aside && environment_.is_spared_by(*source.partition)) return std::nullopt;
   // A full replica only reports its end, and only to a leader that may need it to find the committed records.
   const bool is_full = source.partition->log().folder().lacks_space();

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "broker/partition/partition.h"
+#include "broker/replication_quota.h"
 #include "common/mutex.h"
 #include "common/scheduler.h"
 #include "controller/node_commands.h"
@@ -17,8 +18,8 @@ namespace barnabas::broker {
 class ReplicaReporter {
  public:
   using Send = std::function<void(controller::ReplicaReport)>;  // must not block
-  ReplicaReporter(Scheduler& scheduler, storage::LogManager& logs, Send send)
-      : scheduler_(scheduler), logs_(logs), send_(std::move(send)) {}
+  ReplicaReporter(Scheduler& scheduler, storage::LogManager& logs, const ReplicationQuotas& quotas, Send send)
+      : scheduler_(scheduler), logs_(logs), quotas_(quotas), send_(std::move(send)) {}
 
   // See PartitionManager::set_on_role.
   void role_changed(const Partition& partition);
@@ -34,6 +35,7 @@ class ReplicaReporter {
 
   Scheduler& scheduler_;
   storage::LogManager& logs_;
+  const ReplicationQuotas& quotas_;
   const Send send_;
   std::atomic<bool> is_woken_ = false;
   std::atomic<bool> repeats_ = false;

@@ -66,7 +66,7 @@ class Disk:
 
     def close(self) -> None:
         """Unmounts it, and keeps the data for a look after a failure."""
-        if self.data.exists():
+        with contextlib.suppress(OSError):  # It may be empty, or have failed.
             shutil.copytree(self.data, self.root.parent / "last-data")
         subprocess.run(["umount", "--lazy", self.root], check=True)
 
@@ -122,11 +122,15 @@ class ImageDisk(Disk):
             if file.is_file() and dice.random() < share:
                 with file.open("rb") as opened:
                     os.fsync(opened)
+        self.fail()
+        subprocess.run(["umount", self.root], check=True)
+        self.mount()
+
+    def fail(self) -> None:
+        """From now on, every access gets an I/O error."""
         directory = os.open(self.root, os.O_RDONLY)
         fcntl.ioctl(directory, SHUTDOWN, struct.pack("I", WITHOUT_LOG_FLUSH))
         os.close(directory)
-        subprocess.run(["umount", self.root], check=True)
-        self.mount()
 
     def close(self) -> None:
         super().close()

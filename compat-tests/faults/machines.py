@@ -28,6 +28,7 @@ class Machine(Broker):
         self.enter = host.enter
         root = folder / "disk"
         self.disk = Disk(root) if file_system == "tmpfs" else ImageDisk(root, file_system)
+        self.disks = [self.disk]
         self.data = self.disk.data
         self.port, self.controller_port, self.admin_port = 9092, 9093, 9080
         self.address = f"{host.address}:{self.port}"
@@ -35,6 +36,13 @@ class Machine(Broker):
         self.settings = {"log.dirs": self.data, "listeners": f"PLAINTEXT://{self.address}",
                          "admin.listeners": f"http://{host.address}:{self.admin_port}",
                          "auto.create.topics.enable": "false", "offsets.topic.num.partitions": 3}
+
+    def add_disk(self, file_system: str = "tmpfs") -> Disk:
+        """Gives it a further log directory from its next start on."""
+        root = self.folder / f"bay-{len(self.disks)}" / "disk"
+        self.disks.append(Disk(root) if file_system == "tmpfs" else ImageDisk(root, file_system))
+        self.change({"log.dirs": ",".join(str(disk.data) for disk in self.disks)})
+        return self.disks[-1]
 
     def get(self, path: str) -> bytes:
         """Raises OSError unless the HTTP endpoint answers with 200."""
@@ -169,6 +177,7 @@ class Cluster:
         for node in self.nodes:
             if node.runs():
                 node.kill()
-            node.disk.close()
+            for disk in node.disks:
+                disk.close()
         self.zookeeper.stop()
         self.network.close()

@@ -6,6 +6,7 @@
 #include "common/contains.h"
 #include "common/strings/joined.h"
 #include "controller/balance/planning.h"
+#include "controller/balance/racks.h"
 #include "controller/balance/removal.h"
 #include "controller/balance/throttles.h"
 
@@ -109,7 +110,7 @@ ApiResult<Intent> admit(Situation& now, const ChangeCommand& command) {
 
 std::vector<std::string> remarks_on(const Situation& now, const Intent& intent,
                                     const std::vector<Move>& moves) {
-  std::vector<std::string> remarks;
+  std::vector<std::string> remarks = remarks_on_racks(now, intent, moves);
   std::set<std::int32_t> resting, unmeasured, limited;
   for (const auto& [id, broker] : now.image->brokers())
     if (!contains(now.usable, id) && !now.intends(Change::kRemove, id)) resting.insert(id);

@@ -28,10 +28,21 @@ Intents intents_for_brokers(const Situation& now) {
 }
 
 bool has_filling_disk(const Situation& now) {
-  return std::ranges::any_of(now.image->brokers(), [&now](const auto& broker) {
+  const auto is_filling = [](const auto& space) {
+    return space.free_bytes >= 0 && space.free_bytes < space.total_bytes / 5;
+  };
+  return std::ranges::any_of(now.image->brokers(), [&](const auto& broker) {
     const DiskUsage* usage = now.survey.usage_of(broker.first);
-    return usage != nullptr && usage->free_bytes >= 0 && usage->free_bytes < usage->total_bytes / 5;
+    return usage != nullptr && (is_filling(*usage) || std::ranges::any_of(usage->directories, is_filling));
   });
+}
+
+bool has_failed_replica(const Situation& now) {
+  bool has_one = false;
+  now.for_each_partition([&](const TopicImage&, std::int32_t, const PartitionImage& partition) {
+    for (const std::int32_t id : partition.replicas) has_one |= now.has_failed(id, partition);
+  });
+  return has_one;
 }
 
 void note_filled(const MetadataImage& image, std::int32_t broker, bool is_filled, MetadataRecords& records) {

@@ -65,6 +65,8 @@ Situation Balancer::situation() {
       now.usable.push_back(id);
     }
   }
+  std::erase_if(full_, [&now](const auto& one) { return !now.image->broker_active(one.first); });
+  now.full = full_;
   const QuorumDescription quorum = environment_.quorum.describe();
   const auto has_caught_up = [&](const ReplicaProgress& node) {
     return is_running(node) && (node.log_end_offset >= quorum.high_watermark ||
@@ -89,19 +91,32 @@ Situation Balancer::situation() {
   return now;
 }
 
+void Balancer::begin_survey() {
+  const std::int64_t id = environment_.replica.end().offset;
+  MetadataRecords records;
+  put_note(*environment_.replica.latest(), kSurveyNotes, kSurveyKey, concat(id), records);
+  if (environment_.append(std::move(records)).ok()) survey_.open(id, now_ms());
+}
+
 bool Balancer::has_sizes(std::int64_t age_ms) {
-  const auto image = environment_.replica.latest();
-  if (survey_.is_older_than(has_full_disk_ ? kSizesOfFullDiskMs : age_ms, *image, now_ms())) {
-    const std::int64_t id = environment_.replica.end().offset;
-    MetadataRecords records;
-    put_note(*image, kSurveyNotes, kSurveyKey, concat(id), records);
-    if (environment_.append(std::move(records)).ok()) survey_.open(id, now_ms());
-  }
+  if (full_.contains(environment_.config.node_id)) age_ms = kSizesOfFullDiskMs;
+  if (survey_.is_older_than(age_ms, *environment_.replica.latest(), now_ms())) begin_survey();
   return !awaits_sizes();
 }
 
+bool Balancer::has_sizes_for_plan(std::int64_t age_ms) {
+  const Situation now = situation();
+  const auto is_unknown = [this](std::int32_t id) { return !contains(surveyed_, id); };
+  if (!awaits_sizes() &&
+      (!survey_.is_since(mover_.ended_ms()) || std::ranges::any_of(now.usable, is_unknown))) {
+    surveyed_ = now.usable;
+    begin_survey();
+  }
+  return has_sizes(age_ms);
+}
+
 void Balancer::ask_for_sizes() {
-  has_sizes(kSizesOfRequestMs);
+  has_sizes_for_plan(kSizesOfRequestMs);
 }
 
 bool Balancer::awaits_sizes() {
@@ -115,7 +130,10 @@ bool Balancer::awaits_sizes() {
 
 void Balancer::take_report(std::int32_t broker, const ReplicaReport& report) {
   if (report.usage) survey_.take(broker, *report.usage);
-  if (broker == environment_.config.node_id) has_full_disk_ = !report.full_directories.empty();
+  if (report.full_directories.empty())
+    full_.erase(broker);
+  else
+    full_.try_emplace(broker, FullDirectories{{}, now_ms()}).first->second.ids = report.full_directories;
 }
 
 ClusterStatus Balancer::status() {
@@ -164,6 +182,10 @@ ApiResult<ChangeReply> Balancer::begin(const ChangeCommand& command) {
     if (intent.concerns(move)) reply.moves.push_back(move);
   reply.cancel_count = cancel_count_of(now);
   reply.notes = remarks_on(now, intent, reply.moves);
+  if (intent.change == Change::kRebalance && !planned.crowded.empty())
+    reply.notes.push_back(
+        concat("A disk of these brokers stays nearly full, because its replicas fit nowhere else: ",
+               joined(planned.crowded, ", "), ". Add a broker or a disk, or delete records."));
   if (const auto found = planned.unplaced.find(intent.key()); found != planned.unplaced.end()) {
     if (intent.change != Change::kRebalance)
       return refuse(ErrorCode::kInvalidReplicaAssignment, found->second);
@@ -250,9 +272,11 @@ void Balancer::begin_automatic(Situation now) {
   Intents wanted = intents_for_brokers(now);
   std::string trial = joined(now.usable);
   for (const Intent& intent : wanted) trial += intent.key();
-  if (wanted.empty()) tried_ = trial;
-  if ((trial == tried_ && now_ms() < next_automatic_ms_) || !has_sizes(kSizesOfTickMs)) return;
-  if (now.intents.empty() && now_ms() >= next_relief_ms_ && has_filling_disk(now))
+  for (const auto& [id, broker] : now.image->brokers()) trial += concat(" ", broker->directories.size());
+  if ((trial == tried_ && now_ms() < next_automatic_ms_) || !has_sizes_for_plan(kSizesOfTickMs)) return;
+  if (!now.intends(Change::kRelieve) &&
+      (has_failed_replica(now) ||
+       (now.intents.empty() && now_ms() >= next_relief_ms_ && has_filling_disk(now))))
     wanted.push_back({Change::kRelieve, true});
   now.intents.insert(now.intents.end(), wanted.begin(), wanted.end());
   if (!wanted.empty() && !plans_.prepare(now, now_ms())) return;
@@ -307,7 +331,7 @@ bool Balancer::work() {
     has_sizes(kSizesOfTickMs);
   }
   for (const Intent& intent : situation().intents) note_obstacle(intent, try_to_end(intent));
-  if (has_notes(kChangeNotes) && mover_.needs_plan(now_ms()) && has_sizes(kSizesOfTickMs)) {
+  if (has_notes(kChangeNotes) && mover_.needs_plan(now_ms()) && has_sizes_for_plan(kSizesOfTickMs)) {
     const Situation now = situation();
     if (plans_.prepare(now, now_ms())) mover_.adopt(now, plans_.take(now), false, now_ms());
   }
@@ -323,6 +347,8 @@ std::string Balancer::try_to_end(const Intent& intent) {
   } else if (intent.change != Change::kRemove && intent.change != Change::kFactor) {
     if (!mover_.has_whole_plan())
       return "It waits for a broker that has just stopped, or for partitions that cannot move yet.";
+    // An automatic change begins again when it has moves.
+    if (!intent.is_automatic && !left.obstacle.empty()) return left.obstacle;
   } else if (const std::string part = unfinished_part(now, intent); !part.empty()) {
     return left.obstacle.empty() ? part : left.obstacle;
   } else if (const Voter* voter = environment_.quorum.core().voters().find(intent.node)) {

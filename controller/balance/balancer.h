@@ -56,6 +56,9 @@ class Balancer {
   bool is_running(const ReplicaProgress& node) const;
   // Begins a survey if the last one is older. False while one is open.
   bool has_sizes(std::int64_t age_ms);
+  // The same, but the sizes are also newer than the end of the last move, and than any usable broker.
+  bool has_sizes_for_plan(std::int64_t age_ms);
+  void begin_survey();
   ApiResult<ChangeReply> begin(const ChangeCommand& command);
   ApiResult<ChangeReply> cancel(bool is_dry_run);
   ApiResult<ChangeReply> set_throttle(const ChangeCommand& command);
@@ -73,11 +76,12 @@ class Balancer {
   Mover mover_;
   std::map<std::string, Obstacle> obstacles_;  // by the key of the intent
   std::string tried_;                          // the situation of the last automatic plan
-  bool has_full_disk_ = false;                 // on this node
+  NodeIds surveyed_;  // the brokers that were usable when a plan last asked for sizes
   bool is_busy_ = false;
   bool is_growth_due_ = false;  // The records of broker_added() were refused.
   // These times are monotonic.
   std::map<std::int32_t, std::int64_t> down_since_ms_;
+  std::map<std::int32_t, FullDirectories> full_;  // by broker
   std::int64_t next_tick_ms_ = 0;
   std::int64_t next_automatic_ms_ = 0;
   std::int64_t next_relief_ms_ = 0;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -21,7 +22,7 @@ enum class Change : std::int8_t {
   kCancel = 4,
   kThrottle = 5,
   kRestore = 100,  // the replicas of a dead broker
-  kRelieve = 101,  // filling disks
+  kRelieve = 101,  // filling and failed disks
 };
 
 struct ChangeCommand {
@@ -39,6 +40,9 @@ struct Move {
   NodeIds from;
   NodeIds to;
   std::int64_t bytes = 0;  // to copy, when it was planned
+  // By broker, the directories of the copies. A broker in both lists makes a copy in this other directory.
+  // Those of new replicas are known only until the move starts.
+  std::map<std::int32_t, Uuid> directories = {};
 };
 
 struct ChangeReply {

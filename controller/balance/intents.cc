@@ -42,7 +42,7 @@ bool Intent::concerns(const Uuid& topic, const NodeIds& replicas) const {
 std::string Intent::title(const MetadataImage& image) const {
   if (change == Change::kRemove) return concat("The removal of node ", node);
   if (change == Change::kRestore) return concat("The replacement of the replicas of broker ", node);
-  if (change == Change::kRelieve) return "The relief of filling disks";
+  if (change == Change::kRelieve) return "The relief of filling or failed disks";
   if (change == Change::kRebalance) return "The rebalance";
   const auto topic = image.topic(subject);
   return concat("The change of topic ", topic ? topic->name : subject.to_string(),

@@ -5,6 +5,7 @@
 
 #include "common/strings/text.h"
 #include "controller/balance/moves.h"
+#include "controller/balance/obstacles.h"
 #include "controller/balance/throttles.h"
 
 namespace barnabas::controller::balance {
@@ -60,11 +61,18 @@ MetadataRecords Mover::advance(const Situation& now, std::int64_t now_ms) {
   MetadataRecords records;
   std::vector<Move> running;
   for (Move& move : running_moves(now)) {
-    if (has_lost_target(now, move) && revert_move(now, move, records))
+    if (has_lost_target(now, move, now_ms) && revert_move(now, move, records)) {
       is_whole_ = false;
-    else if (!complete_move(now, move, records))
+    } else if (complete_move(now, move, records)) {
+      // Its change of a directory may go on.
+      if (!receivers_of(move, *now.partition_of(move)).empty()) running.push_back(std::move(move));
+    } else if (divert_move(now, move, records)) {
+      is_whole_ = false;
+    } else {
       running.push_back(std::move(move));
+    }
   }
+  if (running.size() < running_) ended_ms_ = now_ms;
   start_waiting(now, running, records);
   note_moves(now, running, records);
   throttle_moves(now, running, records);
@@ -82,17 +90,13 @@ MetadataRecords Mover::advance(const Situation& now, std::int64_t now_ms) {
 
 std::string Mover::stall(const Situation& now, const Move& move, std::int64_t now_ms) const {
   const PartitionImage& partition = *now.partition_of(move);
-  const NodeIds behind = all_but(move.to, partition.isr);
-  const std::int32_t broker = behind.empty() ? move.to.front() : behind.front();
+  const auto is_measured = [&now](std::int32_t id) { return now.survey.usage_of(id) != nullptr; };
   const bool has_sizes =
-      now.survey.usage_of(broker) != nullptr && now.survey.usage_of(partition.leader) != nullptr;
-  if (running_ == 0 || now_ms - progress_ms_ < (has_sizes ? kStallMs : kStallWithoutSizesMs)) return {};
-  const std::string text = concat("The replicas on broker ", broker, " do not catch up. ");
-  if (throttle_of(now) == 0) return text + "See its log and its free space.";
-  if (has_users_rate(*now.image, broker))
-    return text + "Raise follower.replication.throttled.rate if it is below the write rate.";
-  return concat(text, "Raise the throttle of ", throttle_of(now),
-                " bytes per second if it is below the write rate.");
+      is_measured(partition.leader) && std::ranges::all_of(receivers_of(move, partition), is_measured);
+  // Only a new survey can show progress.
+  const bool is_stalled = has_sizes ? now.survey.is_since(progress_ms_ + kStallMs)
+                                    : now_ms - progress_ms_ >= kStallWithoutSizesMs;
+  return running_ > 0 && is_stalled ? cause_of_stall(now, move) : "";
 }
 
 ChangeStatus Mover::progress(const Situation& now, const Intent& intent, std::int64_t now_ms) const {

@@ -21,6 +21,8 @@ class Mover {
   // Whether the last plan has left nothing for a later one.
   bool has_whole_plan() const { return is_whole_; }
   bool is_copying() const { return running_ > 0; }
+  // When a move has last ended. Older sizes would mislead a plan.
+  std::int64_t ended_ms() const { return ended_ms_; }
 
   // Ends and starts moves, with their notes and throttles. Call discard() if the records are not written.
   MetadataRecords advance(const Situation& now, std::int64_t now_ms);
@@ -37,6 +39,7 @@ class Mover {
   bool is_discarded_ = true;
   std::int64_t next_plan_ms_ = 0;
   std::size_t running_ = 0;
+  std::int64_t ended_ms_ = 0;
   std::int64_t fewest_bytes_ = 0;  // that the running moves have had left
   std::int64_t progress_ms_ = 0;   // when that number fell, or a move began or ended
 };

@@ -1,4 +1,5 @@
-// The balancer's own reassignments. A note for each tells them from those of users.
+// The balancer's own reassignments and changes of directories. A note for each tells them from those of
+// users.
 #pragma once
 
 #include "controller/balance/situation.h"
@@ -14,13 +15,14 @@ void note_moves(const Situation& now, const std::vector<Move>& running, Metadata
 
 enum class MoveStart : std::uint8_t { kRuns, kIsDone, kMustWait, kIsOutdated };
 MoveStart start_move(const Situation& now, const Move& move, MetadataRecords& records);
-// Whether a new replica of a running move is on a broker that stays down or is being removed.
-bool has_lost_target(const Situation& now, const Move& move);
-// These two end a running move, unless that would drop replicas that the partition needs.
+// Whether a copy of a running move is on a broker that stays down or is being removed, or in a directory that
+// has failed or stays full.
+bool has_lost_target(const Situation& now, const Move& move, std::int64_t now_ms);
+// These three end a running move, unless that would drop replicas that the partition needs.
 bool revert_move(const Situation& now, const Move& move, MetadataRecords& records);
-// For a move that waits only for old replicas on brokers that are down.
+// For a move that waits only for old replicas that cannot catch up.
 bool complete_move(const Situation& now, const Move& move, MetadataRecords& records);
-// Empty unless the move waits for a broker or a leader.
-std::string obstacle_of(const Situation& now, const Move& move);
+// If complete_move() cannot spare the replica that should leave, this drops one on a full or failed disk.
+bool divert_move(const Situation& now, const Move& move, MetadataRecords& records);
 
 }  // namespace barnabas::controller::balance

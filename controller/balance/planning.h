@@ -11,6 +11,7 @@ struct PlannedMoves {
   std::vector<Move> moves;
   // By the key of an intent: why one of its partitions has found no place.
   std::map<std::string, std::string> unplaced;
+  NodeIds crowded;  // the brokers that keep a disk without space
 };
 
 // One plan serves all intents.

@@ -17,6 +17,17 @@ bool Situation::is_restarting(std::int32_t broker) const {
   return down != down_ms.end() && down->second < kRestartMs && !intends(Change::kRemove, broker);
 }
 
+bool Situation::has_failed(std::int32_t broker, const PartitionImage& partition) const {
+  // A damaged replica is marked as lost, and repairs itself.
+  return image->broker_active(broker) && partition.directory_of(broker) != kDirectoryLost &&
+         !view().has_directory(broker, partition);
+}
+
+bool Situation::is_full(std::int32_t broker, const Uuid& directory) const {
+  const auto found = full.find(broker);
+  return found != full.end() && (!names_directory(directory) || contains(found->second.ids, directory));
+}
+
 std::size_t Situation::staying_brokers() const {
   const auto stays = [this](const auto& broker) { return !intends(Change::kRemove, broker.first); };
   return static_cast<std::size_t>(std::ranges::count_if(image->brokers(), stays));
@@ -53,6 +64,20 @@ NodeIds all_but(NodeIds all, const NodeIds& others) {
 
 bool is_moving(const PartitionImage& partition) {
   return !partition.adding_replicas.empty() || !partition.removing_replicas.empty();
+}
+
+Uuid final_directory(const Move& move, const PartitionImage& partition, std::int32_t broker) {
+  const auto found = move.directories.find(broker);
+  return found != move.directories.end() ? found->second : partition.directory_of(broker);
+}
+
+NodeIds receivers_of(const Move& move, const PartitionImage& partition) {
+  NodeIds receivers = move.to;
+  std::erase_if(receivers, [&](std::int32_t id) {
+    if (contains(move.from, id) && !move.directories.contains(id)) return true;
+    return contains(partition.isr, id) && partition.directory_of(id) == final_directory(move, partition, id);
+  });
+  return receivers;
 }
 
 NodeIds final_replicas(const PartitionImage& partition) {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/contains.h"
+#include "controller/balance/situation.h"
 
 namespace barnabas::controller::balance {
 
@@ -10,6 +10,11 @@ namespace {
 
 constexpr std::int64_t kSurveyTimeoutMs = 1'500;
 constexpr std::int64_t kKeepAnswersMs = 300'000;
+
+std::int64_t size_in(const std::map<TopicPartition, std::int64_t>& sizes, const TopicPartition& name) {
+  const auto found = sizes.find(name);
+  return found == sizes.end() ? 0 : found->second;
+}
 
 }  // namespace
 
@@ -41,6 +46,7 @@ void Survey::try_close(const ClusterView& view, const std::vector<ReplicaProgres
   std::erase_if(answers_, [&](const auto& answer) {
     return answer.second.survey < closed_id_ || !view.image().broker_active(answer.first);
   });
+  began_ms_ = *opened_ms_;
   opened_ms_.reset();
   closed_ms_ = now_ms;
   closed_id_ = id_;
@@ -61,9 +67,7 @@ const DiskUsage* Survey::usage_of(std::int32_t broker) const {
 
 std::int64_t Survey::bytes_on(std::int32_t broker, const TopicPartition& name) const {
   const DiskUsage* usage = usage_of(broker);
-  if (usage == nullptr) return 0;
-  const auto found = usage->logs.find(name);
-  return found == usage->logs.end() ? 0 : found->second;
+  return usage == nullptr ? 0 : size_in(usage->logs, name);
 }
 
 std::int64_t Survey::bytes_of(const TopicPartition& name, const PartitionImage& partition) const {
@@ -73,11 +77,19 @@ std::int64_t Survey::bytes_of(const TopicPartition& name, const PartitionImage& 
   return largest;
 }
 
+std::int64_t Survey::bytes_left_on(std::int32_t receiver, const Move& move,
+                                   const PartitionImage& partition) const {
+  const DiskUsage* usage = usage_of(receiver);
+  const bool is_local = partition.directory_of(receiver) != final_directory(move, partition, receiver);
+  const std::int64_t copied =
+      usage == nullptr ? 0 : size_in(is_local ? usage->copies : usage->logs, move.name);
+  return std::max<std::int64_t>(bytes_of(move.name, partition) - copied, 0);
+}
+
 std::int64_t Survey::bytes_left(const Move& move, const PartitionImage& partition) const {
   std::int64_t left = 0;
-  for (const std::int32_t broker : move.to)
-    if (!contains(move.from, broker) && !contains(partition.isr, broker))
-      left += std::max<std::int64_t>(bytes_of(move.name, partition) - bytes_on(broker, move.name), 0);
+  for (const std::int32_t broker : receivers_of(move, partition))
+    left += bytes_left_on(broker, move, partition);
   return left;
 }
 

@@ -25,6 +25,8 @@ class Survey {
                  std::int64_t now_ms);
   // -1 before the first survey has closed.
   std::int64_t closed_id() const { return closed_id_; }
+  // Whether the last closed survey began at this time or later.
+  bool is_since(std::int64_t time_ms) const { return closed_ms_ && began_ms_ >= time_ms; }
   // Drops old answers, and returns when to call it again.
   std::optional<std::int64_t> expire(std::int64_t now_ms);
 
@@ -33,11 +35,13 @@ class Survey {
   std::int64_t bytes_on(std::int32_t broker, const TopicPartition& name) const;
   // The size of the leader's log, or else of the largest one that is known.
   std::int64_t bytes_of(const TopicPartition& name, const PartitionImage& partition) const;
+  std::int64_t bytes_left_on(std::int32_t receiver, const Move& move, const PartitionImage& partition) const;
   std::int64_t bytes_left(const Move& move, const PartitionImage& partition) const;
 
  private:
   std::int64_t id_ = -1;
   std::int64_t closed_id_ = -1;
+  std::int64_t began_ms_ = 0;  // of the last closed survey
   std::optional<std::int64_t> opened_ms_;
   std::optional<std::int64_t> closed_ms_;
   std::map<std::int32_t, DiskUsage> answers_;

@@ -72,7 +72,8 @@ void throttle_moves(const Situation& now, const std::vector<Move>& running, Meta
   }
   if (rate > 0)
     for (const Move& move : running)
-      for (const std::int32_t broker : all_but(all_but(move.to, move.from), now.partition_of(move)->isr)) {
+      for (const std::int32_t broker : receivers_of(move, *now.partition_of(move))) {
+        if (contains(now.partition_of(move)->isr, broker)) continue;
         topics[move.name.topic].insert(concat(move.name.partition, ":", broker));
         brokers.insert(broker);
       }

@@ -24,8 +24,9 @@ ErrorCode check_epochs(const PartitionImage& partition, std::int32_t leader, con
                                                             : ErrorCode::kNone;
 }
 
-ErrorCode check_replicas(const MetadataImage& image, const PartitionImage& partition, std::int32_t leader,
+ErrorCode check_replicas(const ClusterView& view, const PartitionImage& partition, std::int32_t leader,
                          const AlterPartition& wanted) {
+  const MetadataImage& image = view.image();
   std::set<std::int32_t> isr;
   for (const InSyncReplica& replica : wanted.isr) {
     if (!partition.has_replica(replica.broker) || !isr.insert(replica.broker).second)
@@ -37,6 +38,11 @@ ErrorCode check_replicas(const MetadataImage& image, const PartitionImage& parti
     return ErrorCode::kInvalidRequest;
   for (const InSyncReplica& replica : wanted.isr) {
     if (!image.broker_active(replica.broker)) return ErrorCode::kIneligibleReplica;
+    // Its last fetch may be from before the failure.
+    if (!contains(partition.isr, replica.broker) &&
+        partition.directory_of(replica.broker) != kDirectoryLost &&
+        !view.has_directory(replica.broker, partition))
+      return ErrorCode::kIneligibleReplica;
     if (replica.epoch != -1 && replica.epoch != image.broker(replica.broker)->epoch)
       return ErrorCode::kIneligibleReplica;
   }
@@ -71,7 +77,8 @@ AlteredPartition InSyncManager::alter_one(const MetadataImage& image, std::int32
   const PartitionImage* partition = topic->partition(wanted.partition);
   if (partition == nullptr) return refuse(ErrorCode::kUnknownTopicOrPartition);
   ErrorCode error = check_epochs(*partition, leader, wanted);
-  if (error == ErrorCode::kNone) error = check_replicas(image, *partition, leader, wanted);
+  const ClusterView view(image, settings_);
+  if (error == ErrorCode::kNone) error = check_replicas(view, *partition, leader, wanted);
   // The leader then commits without the refused replica. A delayed copy of its request may arrive when that
   // replica is eligible again, so a record raises the partition epoch.
   const auto refuse_for_now = [&] {
@@ -87,7 +94,6 @@ AlteredPartition InSyncManager::alter_one(const MetadataImage& image, std::int32
   if (adds && error == ErrorCode::kIneligibleReplica) return refuse_for_now();
   if (error != ErrorCode::kNone) return refuse(error);
 
-  const ClusterView view(image, settings_);
   PartitionChange change = change_of(view, *topic, wanted.partition);
   change.target_isr.clear();
   for (const InSyncReplica& replica : wanted.isr) change.target_isr.push_back(replica.broker);

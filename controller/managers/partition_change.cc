@@ -260,6 +260,11 @@ bool is_awaited_complete(const PartitionImage& partition, std::int32_t broker) {
          std::ranges::none_of(partition.isr, stays_complete);
 }
 
+bool can_do_without(const PartitionImage& partition, std::int32_t broker) {
+  return partition.has_leader() && !contains(partition.isr, broker) && !contains(partition.elr, broker) &&
+         !contains(partition.last_known_elr, broker);
+}
+
 Brokers newcomers_of(const PartitionImage& partition) {
   Brokers newcomers = partition.adding_replicas;
   std::erase_if(newcomers, [&](std::int32_t one) {

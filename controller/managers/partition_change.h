@@ -70,6 +70,9 @@ std::optional<std::int32_t> last_complete_replica(const PartitionImage& partitio
 // Whether `broker` is not in sync, and may be the only complete replica when the running reassignment ends.
 bool is_awaited_complete(const PartitionImage& partition, std::int32_t broker);
 
+// Whether the partition has a leader, and no election would rely on the broker's log.
+bool can_do_without(const PartitionImage& partition, std::int32_t broker);
+
 // The replicas that a reassignment adds, and that no controller takes for complete. They do not count for
 // min.insync.replicas, since a partition with fewer replicas than that would refuse writes while they copy.
 std::vector<std::int32_t> newcomers_of(const PartitionImage& partition);

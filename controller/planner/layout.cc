@@ -1,6 +1,7 @@
 #include "controller/planner/layout.h"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 
 namespace barnabas::controller::planner {
@@ -12,13 +13,23 @@ constexpr std::int64_t kMaxClusterBytes = std::int64_t{1} << 61;
 
 }  // namespace
 
-double Host::fill(std::int64_t more_bytes) const {
-  return knows_space() ? 1 - static_cast<double>(free_bytes - more_bytes) / static_cast<double>(total_bytes)
-                       : 0;
+double fill(const Disk& disk, std::int64_t more_bytes) {
+  if (disk.total_bytes <= 0) return 0;
+  return 1 - static_cast<double>(disk.free_bytes - more_bytes) / static_cast<double>(disk.total_bytes);
 }
 
-bool Host::has_space_for(std::int64_t more_bytes) const {
-  return !knows_space() || free_bytes - more_bytes >= std::min(total_bytes / 20, kMaxReserveBytes);
+bool has_space(const Disk& disk, std::int64_t more_bytes) {
+  return disk.total_bytes <= 0 ||
+         disk.free_bytes - more_bytes >= std::min(disk.total_bytes / 20, kMaxReserveBytes);
+}
+
+DiskIndex Host::best_disk(std::int64_t more_bytes) const {
+  DiskIndex best = kUnknownDisk;
+  for (DiskIndex at = 0; at < std::ssize(disks); ++at)
+    if (!disk(at).is_cordoned && has_space(disk(at), more_bytes) &&
+        (best == kUnknownDisk || fill(disk(at), more_bytes) < fill(disk(best), more_bytes)))
+      best = at;
+  return best;
 }
 
 Layout::Layout(const Cluster& cluster)
@@ -30,8 +41,11 @@ Layout::Layout(const Cluster& cluster)
     if (broker.standing == Standing::kUsable) usable_.push_back(host_count());
     Host& added = hosts_.emplace_back(Host{broker});
     added.rack_index = racks.try_emplace(broker.rack, static_cast<Index>(racks.size())).first->second;
-    added.total_bytes = broker.free_bytes < 0 ? -1 : std::min(broker.total_bytes, kMaxClusterBytes);
-    added.free_bytes = std::clamp<std::int64_t>(broker.free_bytes, 0, kMaxClusterBytes);
+    if (added.disks.empty()) added.disks.emplace_back();
+    for (Disk& disk : added.disks) {
+      disk.total_bytes = disk.free_bytes < 0 ? -1 : std::min(disk.total_bytes, kMaxClusterBytes);
+      disk.free_bytes = std::clamp<std::int64_t>(disk.free_bytes, 0, kMaxClusterBytes);
+    }
   };
   for (const Broker& broker : cluster.brokers) enroll(broker);
   std::map<std::int32_t, Index> rows;
@@ -48,11 +62,15 @@ Layout::Layout(const Cluster& cluster)
     topic_rows_.push_back(rows[given.topic]);
     bytes_.push_back(std::clamp<std::int64_t>(given.bytes, 0, kMaxClusterBytes / partition_count()));
     seats_[partition].reserve(given.replicas.size());
-    for (const std::int32_t id : given.replicas)
-      if (const Index at = by_id[id]; !holds(partition, at)) insert(partition, at, seats_[partition].size());
+    for (const std::int32_t id : given.replicas) {
+      const Index at = by_id[id];
+      if (holds(partition, at)) continue;
+      const DiskIndex disk = given_disk(partition, at).value_or(kUnknownDisk);
+      insert(partition, at, disk, seats_[partition].size());
+      // The reported space already accounts for the stored replicas.
+      if (disk >= 0) hosts_[at].disks[static_cast<std::size_t>(disk)].free_bytes += bytes(partition);
+    }
   }
-  // The reported space already accounts for the stored replicas.
-  for (Host& each : hosts_) each.free_bytes += each.bytes;
 }
 
 std::vector<std::int32_t> Layout::broker_ids(Index partition) const {
@@ -72,8 +90,33 @@ bool Layout::holds(Index partition, Index host) const {
   return position(partition, host) < seats_[partition].size();
 }
 
+std::optional<DiskIndex> Layout::given_disk(Index partition, Index host) const {
+  const Partition& given = input(partition);
+  const auto at =
+      static_cast<std::size_t>(std::ranges::find(given.replicas, hosts_[host].id) - given.replicas.begin());
+  if (at == given.replicas.size()) return std::nullopt;
+  const DiskIndex disk = given.disks.empty() ? kUnknownDisk : given.disks[at];
+  return disk == kUnknownDisk && hosts_[host].disks.size() == 1 ? 0 : disk;
+}
+
 Origin Layout::origin(Index partition, Index host) const {
-  return std::ranges::count(input(partition).replicas, hosts_[host].id) != 0 ? kStored : kPlanned;
+  const auto given = given_disk(partition, host);
+  return given && !is_failed(*given) ? kStored : kPlanned;
+}
+
+DiskIndex Layout::disk_of(Index partition, Index host) const {
+  return seats_[partition][position(partition, host)].disk;
+}
+
+DiskIndex Layout::disk_for(Index partition, Index host) const {
+  const auto given = given_disk(partition, host);
+  return given && *given != kFailedDisk ? *given : hosts_[host].best_disk(bytes(partition));
+}
+
+double Layout::fill_with(Index partition, Index host) const {
+  const DiskIndex disk = disk_for(partition, host);
+  if (disk < 0 || !has_space(hosts_[host].disk(disk), bytes(partition))) return HUGE_VAL;
+  return fill(hosts_[host].disk(disk), bytes(partition));
 }
 
 int Layout::in_rack(Index partition, Index host, Index without) const {
@@ -92,10 +135,12 @@ int Layout::of_topic(Index partition, Index host) const {
                          : topic_counts_[row * hosts_.size() + host];
 }
 
-void Layout::count(Index partition, Index host, int change) {
+void Layout::count(Index partition, const Seat& seat, int change) {
+  const Index host = seat.host;
   hosts_[host].replicas += change;
   hosts_[host].bytes += change * bytes(partition);
-  hosts_[host].free_bytes -= change * bytes(partition);
+  if (seat.disk >= 0)
+    hosts_[host].disks[static_cast<std::size_t>(seat.disk)].free_bytes -= change * bytes(partition);
   if (const Index row = topic_rows_[partition]; row != kNoIndex)
     topic_counts_[row * hosts_.size() + host] += change;
 }
@@ -109,19 +154,19 @@ void Layout::touch(Index partition) {
   is_touched_[partition] = true;
 }
 
-void Layout::insert(Index partition, Index host, std::size_t at) {
+void Layout::insert(Index partition, Index host, DiskIndex disk, std::size_t at) {
   std::vector<Index>& movable = hosts_[host].movable[origin(partition, host)];
   std::vector<Seat>& all = seats_[partition];
   count_leader(partition, -1);
-  all.insert(all.begin() + static_cast<std::ptrdiff_t>(at), {host, static_cast<Index>(movable.size())});
+  all.insert(all.begin() + static_cast<std::ptrdiff_t>(at), {host, static_cast<Index>(movable.size()), disk});
   count_leader(partition, 1);
-  count(partition, host, 1);
+  count(partition, all[at], 1);
   if (!input(partition).is_pinned) movable.push_back(partition);
 }
 
 void Layout::add(Index partition, Index host) {
   touch(partition);
-  insert(partition, host, seats_[partition].size());
+  insert(partition, host, disk_for(partition, host), seats_[partition].size());
 }
 
 void Layout::drop(Index partition, Index host) {
@@ -133,20 +178,28 @@ void Layout::drop(Index partition, Index host) {
   seats_[last][position(last, host)].movable_index = seat->movable_index;
   movable.pop_back();
   count_leader(partition, -1);
+  count(partition, *seat, -1);
   seats_[partition].erase(seat);
   count_leader(partition, 1);
-  count(partition, host, -1);
 }
 
 void Layout::move(Index partition, Index from, Index to) {
   const std::size_t at = position(partition, from);
   drop(partition, from);
-  insert(partition, to, at);
+  insert(partition, to, disk_for(partition, to), at);
+}
+
+void Layout::change_disk(Index partition, Index host) {
+  const std::size_t at = position(partition, host);
+  const DiskIndex disk = hosts_[host].best_disk(bytes(partition));
+  drop(partition, host);
+  insert(partition, host, disk, at);
 }
 
 void Layout::prefer(Index partition, Index leader) {
+  const DiskIndex disk = disk_of(partition, leader);
   drop(partition, leader);
-  insert(partition, leader, 0);
+  insert(partition, leader, disk, 0);
 }
 
 std::vector<Move> Layout::moves() const {
@@ -154,16 +207,18 @@ std::vector<Move> Layout::moves() const {
   std::vector<Move> reordered;
   for (const Index partition : touched_) {
     Move next{partition, broker_ids(partition), 0};
-    const std::vector<std::int32_t>& before = input(partition).replicas;
-    if (std::ranges::is_permutation(next.replicas, before)) {
-      if (next.replicas[0] != before[0]) reordered.push_back(std::move(next));
-      continue;
-    }
+    bool copies = false;
     for (const Seat& seat : seats_[partition]) {
-      if (origin(partition, seat.host) == kPlanned)
-        next.bytes_to_copy = std::min(next.bytes_to_copy + bytes(partition), kMaxClusterBytes);
+      next.disks.push_back(seat.disk);
+      if (given_disk(partition, seat.host) == seat.disk) continue;
+      copies = true;
+      next.bytes_to_copy = std::min(next.bytes_to_copy + bytes(partition), kMaxClusterBytes);
     }
-    all.push_back(std::move(next));
+    const std::vector<std::int32_t>& before = input(partition).replicas;
+    if (copies || next.replicas.size() != before.size())
+      all.push_back(std::move(next));
+    else if (next.replicas[0] != before[0])
+      reordered.push_back(std::move(next));
   }
   // New orders suit the final sets of replicas. Started early, they could be undone by the next plan.
   all.insert(all.end(), reordered.begin(), reordered.end());

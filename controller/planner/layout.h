@@ -3,6 +3,7 @@
 
 #include <array>
 #include <limits>
+#include <optional>
 #include <span>
 
 #include "controller/planner/planner.h"
@@ -13,9 +14,18 @@ namespace barnabas::controller::planner {
 using Index = std::uint32_t;
 inline constexpr Index kNoIndex = std::numeric_limits<Index>::max();
 
-// A replica is planned if the input does not have it. Moving it again costs no further copy.
+// A replica is planned if the input does not have it on a working disk. Moving it again costs no further
+// copy.
 enum Origin : std::uint8_t { kPlanned, kStored };
 
+// The used share of the disk with so many more bytes, or 0 if it is unknown.
+double fill(const Disk& disk, std::int64_t more_bytes = 0);
+bool has_space(const Disk& disk, std::int64_t more_bytes = 0);
+inline bool is_failed(DiskIndex disk) {
+  return disk == kFailedDisk || disk == kFailedForGood;
+}
+
+// It has at least one disk.
 struct Host : Broker {
   Index rack_index = 0;
   std::int64_t replicas = 0;
@@ -25,15 +35,15 @@ struct Host : Broker {
   std::array<std::vector<Index>, 2> movable = {};
 
   bool is_usable() const { return standing == Standing::kUsable; }
-  bool knows_space() const { return total_bytes > 0; }
-  // The used share of the disks with so many more bytes, or 0 if it is unknown.
-  double fill(std::int64_t more_bytes = 0) const;
-  bool has_space_for(std::int64_t more_bytes) const;
+  const Disk& disk(DiskIndex index) const { return disks[static_cast<std::size_t>(index)]; }
+  // The disk that would be emptiest with so many more bytes, or kUnknownDisk if none can take them.
+  DiskIndex best_disk(std::int64_t more_bytes) const;
 };
 
 struct Seat {
   Index host = 0;
   Index movable_index = 0;
+  DiskIndex disk = kUnknownDisk;
 };
 
 // Keeps the loads of the brokers current while replicas move. Lives for one plan, on the caller's thread.
@@ -52,6 +62,10 @@ class Layout {
   std::vector<std::int32_t> broker_ids(Index partition) const;
   bool holds(Index partition, Index host) const;
   Origin origin(Index partition, Index host) const;
+  // The host must hold the partition.
+  DiskIndex disk_of(Index partition, Index host) const;
+  // The share to which a new replica would fill its disk on the host, or infinity if it does not fit.
+  double fill_with(Index partition, Index host) const;
   bool is_touched(Index partition) const { return is_touched_[partition]; }
   // Counts the partition's replicas in the rack of `host`, except those on `without` and on leaving brokers.
   int in_rack(Index partition, Index host, Index without = kNoIndex) const;
@@ -62,6 +76,8 @@ class Layout {
   void drop(Index partition, Index host);
   // The new replica takes the position of the old one.
   void move(Index partition, Index from, Index to);
+  // Puts the host's replica on its best disk.
+  void change_disk(Index partition, Index host);
   void prefer(Index partition, Index leader);
 
   // The differences from the input, in the order of their first steps. Mere changes of order come last.
@@ -69,8 +85,12 @@ class Layout {
 
  private:
   std::size_t position(Index partition, Index host) const;
-  void insert(Index partition, Index host, std::size_t at);
-  void count(Index partition, Index host, int change);
+  // The disk of the replica in the input, if that has one on the host.
+  std::optional<DiskIndex> given_disk(Index partition, Index host) const;
+  // A replica that returns to its host needs no copy, so it gets its old disk.
+  DiskIndex disk_for(Index partition, Index host) const;
+  void insert(Index partition, Index host, DiskIndex disk, std::size_t at);
+  void count(Index partition, const Seat& seat, int change);
   void count_leader(Index partition, int change);
   void touch(Index partition);
 

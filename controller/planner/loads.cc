@@ -104,7 +104,7 @@ class LoadPass {
       for (std::size_t i = 0; i < all.size() && found.size() < count; ++i) {
         const Index partition = all[(start + i * kSampleStride) % all.size()];
         const bool fits = size(partition) >= min_bytes && size(partition) <= max_bytes &&
-                          limits_.allow(target, layout_.bytes(partition));
+                          limits_.allow(layout_, partition, to);
         if (may_enter_rack && !fits) continue;
         if (layout_.in_rack(partition, to, from) > layout_.in_rack(partition, from, from)) continue;
         may_enter_rack = true;

@@ -1,5 +1,6 @@
 #include "controller/planner/planner.h"
 
+#include <algorithm>
 #include <tuple>
 
 #include "controller/planner/steps.h"
@@ -30,6 +31,9 @@ Plan plan(const Cluster& cluster, Goal goal) {
   }
   even_leaders(layout, goal == Goal::kBalance ? Reach::kAll : Reach::kChanged);
   result.moves = layout.moves();
+  for (const Index at : layout.usable())
+    if (!std::ranges::all_of(layout.host(at).disks, [](const Disk& disk) { return has_space(disk); }))
+      result.crowded.push_back(layout.host(at).id);
   return result;
 }
 

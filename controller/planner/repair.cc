@@ -1,5 +1,6 @@
-// The steps that look at one partition at a time: its number of replicas, and its racks.
+// The steps that look at one partition at a time: its number of replicas, their disks, and its racks.
 #include <algorithm>
+#include <cmath>
 #include <tuple>
 
 #include "controller/planner/steps.h"
@@ -16,20 +17,46 @@ std::vector<Index> holders_of(const Layout& layout, Index partition) {
 // The replica with the lowest key is the first to go.
 auto keeping_key(const Layout& layout, Index partition, Index at) {
   const Host& host = layout.host(at);
-  return std::tuple(host.standing != Standing::kLeaving, host.is_usable(), -layout.in_rack(partition, at),
+  return std::tuple(host.standing != Standing::kLeaving, !is_failed(layout.disk_of(partition, at)),
+                    host.is_usable(), -layout.in_rack(partition, at),
                     layout.seats(partition).front().host == at, -host.replicas,
                     -layout.of_topic(partition, at));
 }
 
+// `replaced` is a host whose replica has failed. It competes as if it had lost that replica already.
 template <class Accepts>
-Index best_new_host(const Layout& layout, FillLimits limits, Index partition, Accepts accepts) {
+Index best_new_host(const Layout& layout, FillLimits limits, Index partition, Accepts accepts,
+                    Index replaced = kNoIndex) {
   return lowest(
-      layout.usable(), [&](Index to) { return accepts(to) && !layout.holds(partition, to); },
+      layout.usable(),
       [&](Index to) {
-        const Host& host = layout.host(to);
-        return std::tuple(layout.in_rack(partition, to), !limits.allow(host, layout.bytes(partition)),
-                          host.replicas, layout.of_topic(partition, to), scatter(partition, to));
+        return (to == replaced || !layout.holds(partition, to)) &&
+               layout.fill_with(partition, to) < HUGE_VAL && accepts(to);
+      },
+      [&](Index to) {
+        const int own = to == replaced;
+        return std::tuple(layout.in_rack(partition, to, replaced), !limits.allow(layout, partition, to),
+                          layout.host(to).replicas - own, layout.of_topic(partition, to) - own,
+                          scatter(partition, to));
       });
+}
+
+bool any_host(Index) {
+  return true;
+}
+
+bool replace_failed(Layout& layout, FillLimits limits, Index partition, std::vector<Unplaced>& unplaced) {
+  bool has_changed = false;
+  bool is_stuck = false;
+  for (std::size_t position = 0; position < layout.seats(partition).size(); ++position) {
+    const Seat seat = layout.seats(partition)[position];
+    if (!is_failed(seat.disk)) continue;
+    const Index to = best_new_host(layout, limits, partition, any_host, seat.host);
+    if (to != kNoIndex) layout.move(partition, seat.host, to);
+    (to != kNoIndex ? has_changed : is_stuck) = true;
+  }
+  if (is_stuck) unplaced.push_back({partition, Unplaced::Cause::kFailedReplica});
+  return has_changed;
 }
 
 bool repair_partition(Layout& layout, FillLimits limits, Index partition, std::vector<Unplaced>& unplaced) {
@@ -48,9 +75,7 @@ bool repair_partition(Layout& layout, FillLimits limits, Index partition, std::v
   }
   bool has_changed = false;
   for (; staying < wanted; ++staying) {
-    const Index to = best_new_host(layout, limits, partition, [&](Index at) {
-      return layout.host(at).has_space_for(layout.bytes(partition));
-    });
+    const Index to = best_new_host(layout, limits, partition, any_host);
     if (to == kNoIndex) {
       unplaced.push_back({partition, possible < wanted ? Unplaced::Cause::kTooFewBrokers
                                                        : Unplaced::Cause::kTooLittleSpace});
@@ -64,7 +89,7 @@ bool repair_partition(Layout& layout, FillLimits limits, Index partition, std::v
   }
   has_changed |= size() > wanted;
   while (size() > wanted) layout.drop(partition, first_to_go());
-  return has_changed;
+  return replace_failed(layout, limits, partition, unplaced) || has_changed;
 }
 
 // Moves one replica to a rack with at least two fewer. `racks` has one usable broker of each rack.
@@ -78,7 +103,7 @@ bool spread_partition(Layout& layout, FillLimits limits, Index partition, const 
   const auto is_emptier = [&](Index at) { return layout.in_rack(partition, at) + 2 <= crowd; };
   if (std::ranges::none_of(racks, is_emptier)) return false;
   const Index to = best_new_host(layout, limits, partition, [&](Index at) {
-    return is_emptier(at) && limits.allow(layout.host(at), layout.bytes(partition));
+    return is_emptier(at) && limits.allow(layout, partition, at);
   });
   if (to != kNoIndex) layout.move(partition, from, to);
   return to != kNoIndex;

@@ -11,8 +11,13 @@ struct FillLimits {
   double accept = 1;   // only a repair fills a disk beyond this
   double relieve = 1;  // a fuller disk gives up replicas
 
+  bool allow(const Layout& layout, Index partition, Index host) const {
+    return layout.fill_with(partition, host) <= accept;
+  }
+  // Whether one of the host's disks can take so many bytes.
   bool allow(const Host& host, std::int64_t bytes) const {
-    return host.has_space_for(bytes) && host.fill(bytes) <= accept;
+    const DiskIndex best = host.best_disk(bytes);
+    return best != kUnknownDisk && fill(host.disk(best), bytes) <= accept;
   }
 };
 FillLimits fill_limits(const Layout& layout);

@@ -29,12 +29,17 @@ class BalancerTest : public ::testing::Test {
     ASSERT_TRUE(node.start());
     for (int id = 1; id <= brokers; ++id) ASSERT_TRUE(join(id));
   }
+  static Uuid directory(std::int32_t id, int disk = 0) {
+    return Uuid::reserved(static_cast<std::uint8_t>(200 + id + 10 * disk));
+  }
   bool join(std::int32_t id, int disk = 0) {
     BrokerDescription broker;
     broker.id = id;
     broker.incarnation_id = Uuid::random(*node.random);
     broker.endpoints = {Endpoint("PLAINTEXT", "localhost", 9092, 0)};
-    broker.directories = {Uuid::reserved(static_cast<std::uint8_t>(200 + id + 10 * disk))};
+    broker.directories = {directory(id, disk)};
+    if (has_second_disks) broker.directories.push_back(directory(id, 2));
+    if (racks.contains(id)) broker.rack = racks[id];
     broker.features = supported_features();
     broker.min_isr = 1;
     if (!node.active->register_broker(broker).first) return false;
@@ -53,6 +58,15 @@ class BalancerTest : public ::testing::Test {
       command.topics[0].assignments.push_back({number, replicas});
     ASSERT_EQ(node.run([&](const auto& now) { return node.active->topics().create(now, command); })[0].error,
               ApiError());
+    if (!has_second_disks) return;
+    for (const std::int32_t id : replicas)
+      for (int number = 0; number < partitions; ++number)
+        assign(id, {image()->topic(name)->id, number, directory(id)});
+  }
+  void assign(std::int32_t id, const ReplicaDirectory& replica) {
+    node.run([&](const auto& now) {
+      return node.active->brokers().assign_directories(now, id, now.broker(id)->epoch, {replica});
+    });
   }
   void set(const ConfigResource& resource, const std::string& key, const std::string& value) {
     MetadataRecords records;
@@ -80,7 +94,13 @@ class BalancerTest : public ::testing::Test {
     each_partition([&](const TopicImage& topic, std::int32_t number, const PartitionImage& one) {
       if (contains(one.isr, id)) usage.free_bytes -= usage.logs[{topic.name, number}] = kLogBytes;
     });
+    if (full.contains(id)) usage.free_bytes = 0;
+    for (const Uuid& one : image()->broker(id)->directories)
+      usage.directories.push_back({one, disk_bytes, one == directory(id, 2) ? disk_bytes : usage.free_bytes});
+    usage.throttles_receiving = is_throttled;
     BrokerHeartbeat heartbeat;
+    if (full.contains(id)) heartbeat.replicas.full_directories = {directory(id)};
+    if (failed.contains(id)) heartbeat.offline_directories = {directory(id)};
     heartbeat.broker = id;
     heartbeat.epoch = image()->broker(id)->epoch;
     heartbeat.metadata_offset = node.active->next_offset();
@@ -100,7 +120,9 @@ class BalancerTest : public ::testing::Test {
     each_partition([&](const TopicImage& topic, std::int32_t number, const PartitionImage& one) {
       AlterPartition wanted{topic.id, number, one.leader_epoch, one.partition_epoch, 0, {}};
       for (const std::int32_t id : one.replicas)
-        if (alive.contains(id)) wanted.isr.push_back({id});
+        if (alive.contains(id) && ClusterView(*image(), node.config.settings).has_directory(id, one) &&
+            (id == one.leader || !full.contains(id)))
+          wanted.isr.push_back({id});
       node.run([&](const auto& now) { return node.active->in_sync().alter(now, one.leader, {wanted}); });
     });
   }
@@ -131,6 +153,10 @@ class BalancerTest : public ::testing::Test {
   storage::SimulatedFileSystem files{1};
   testing::Node node{files};
   std::set<std::int32_t> alive;
+  std::set<std::int32_t> full, failed;  // the brokers whose first disks are so
+  std::map<std::int32_t, std::string> racks;
+  bool has_second_disks = false;
+  bool is_throttled = false;
   std::int64_t disk_bytes = 1000 * kLogBytes;
 };
 
@@ -193,14 +219,132 @@ TEST_F(BalancerTest, TheThrottleChangesAndSparesTheSettingsOfUsers) {
   EXPECT_EQ(image()->config(of_broker("3"), kRate), "7");
 }
 
-TEST_F(BalancerTest, AStalledCopyNamesTheThrottle) {
+TEST_F(BalancerTest, AStalledCopyNamesTheThrottleOnlyIfThatHoldsItBack) {
   start(2);
   create("t", {1});
   ASSERT_TRUE(factor(2));
   pass(20);
   EXPECT_EQ(status().changes.at(0).obstacle, "");
-  pass(20);
+  pass(30);
+  EXPECT_THAT(status().changes.at(0).obstacle, HasSubstr("received nothing from broker 1"));
+  is_throttled = true;
+  pass(12);
   EXPECT_THAT(status().changes.at(0).obstacle, HasSubstr("throttle of 1000"));
+}
+
+TEST_F(BalancerTest, ACopyToAFullDiskIsNamedAndThenGetsAnotherTarget) {
+  start(3);
+  create("t", {1});
+  ASSERT_TRUE(factor(2));
+  pass(1);
+  full = {partition().adding_replicas.at(0)};
+  pass(10);
+  EXPECT_THAT(status().changes.at(0).obstacle, HasSubstr("whose disk is full"));
+  pass(25);
+  finish();
+  EXPECT_EQ(partition().isr.size(), 2u);
+}
+
+TEST_F(BalancerTest, MovesFromFullDisksKeepTheMinimumOfInSyncReplicas) {
+  for (const std::int32_t id : {1, 2, 3}) full.insert(id);
+  start(4);
+  create("t", {1, 2, 3});
+  set(of_topic(), "min.insync.replicas", "2");
+  pass(1);
+  ASSERT_EQ(partition().isr.size(), 1u);
+  const std::int32_t leader = partition().leader;
+  ASSERT_TRUE(remove(leader));
+  pass(1);
+  catch_up();
+  pass(1);
+  EXPECT_FALSE(is_moving(partition()));
+  EXPECT_THAT(partition().isr, UnorderedElementsAre(leader, 4)) << "A full follower has left instead";
+  full.clear();
+  finish();
+  EXPECT_EQ(partition().isr.size(), 3u);
+  EXPECT_FALSE(partition().has_replica(leader));
+}
+
+TEST_F(BalancerTest, AFailedReplicaIsMadeAgainOnTheOtherDiskUnderTheThrottle) {
+  has_second_disks = true;
+  start(3);
+  create("t", {1, 2, 3});
+  failed = {3};
+  pass(1);
+  const AlterPartition late{image()->topic("t")->id,     0, partition().leader_epoch,
+                            partition().partition_epoch, 0, {{1}, {2}, {3}}};
+  node.run([&](const auto& now) { return node.active->in_sync().alter(now, 1, {late}); });
+  ASSERT_THAT(partition().isr, ElementsAre(1, 2)) << "A fetch from before the failure brings it back";
+  ASSERT_EQ(ask({.throttle = 1000})->moves.size(), 1u);
+  pass(1);
+  EXPECT_EQ(partition().directory_of(3), directory(3, 2));
+  EXPECT_EQ(image()->config(of_topic(), kList), "0:3");
+  EXPECT_EQ(status().changes.at(0).bytes_left, kLogBytes);
+  finish();
+  EXPECT_EQ(partition().isr.size(), 3u);
+  EXPECT_TRUE(planned_directories(*image()).empty());
+}
+
+TEST_F(BalancerTest, AFailedReplicaWithCommittedRecordsIsOnlyReplacedByAnotherBroker) {
+  has_second_disks = true;
+  start(2);
+  create("t", {1, 2});
+  set(of_topic(), "min.insync.replicas", "2");
+  failed = {2};
+  pass(1);
+  ASSERT_THAT(partition().elr, ElementsAre(2));
+  ASSERT_TRUE(ask({}));
+  pass(10);
+  EXPECT_EQ(partition().directory_of(2), directory(2));
+  EXPECT_THAT(status().changes.at(0).obstacle, HasSubstr("on a failed disk"));
+  ASSERT_TRUE(join(3));
+  pass(3);
+  finish();
+  EXPECT_THAT(partition().replicas, UnorderedElementsAre(1, 3));
+}
+
+TEST_F(BalancerTest, AFailedReplicaDoesNotStallARemoval) {
+  has_second_disks = true;
+  start(4);
+  create("t", {1, 2, 3});
+  set(of_topic(), "min.insync.replicas", "3");
+  failed = {3};
+  pass(1);
+  ASSERT_TRUE(remove(1));
+  pass(1);
+  catch_up();
+  pass(1);
+  finish();
+  EXPECT_THAT(partition().replicas, UnorderedElementsAre(2, 3, 4));
+}
+
+TEST_F(BalancerTest, AMoveBetweenDisksEndsWhenTheBrokerNamesTheDirectory) {
+  has_second_disks = true;
+  start(1);
+  create("t", {1});
+  full = {1};
+  ASSERT_TRUE(ask({}));
+  pass(5);
+  EXPECT_EQ(planned_directories(*image()).at(0).directory, directory(1, 2));
+  EXPECT_EQ(partition().directory_of(1), directory(1));
+  assign(1, {image()->topic("t")->id, 0, directory(1, 2)});
+  finish();
+  EXPECT_TRUE(planned_directories(*image()).empty());
+}
+
+TEST_F(BalancerTest, APreviewSaysWhichFailureOfARackIsNoLongerSurvived) {
+  racks = {{1, "a"}, {2, "a"}, {3, "b"}, {4, "b"}, {5, "c"}};
+  start(5);
+  create("t", {1, 3, 5});
+  create("lenient", {1, 3, 5}, 2);
+  set(of_topic(), "min.insync.replicas", "2");
+  const auto notes = [this](std::int32_t id) {
+    return ask({.change = Change::kRemove, .is_dry_run = true, .node = id})->notes;
+  };
+  EXPECT_THAT(notes(3), ElementsAre());
+  EXPECT_THAT(notes(5),
+              ElementsAre(HasSubstr("last broker of rack c"), HasSubstr("1 partition will fall below"),
+                          HasSubstr("2 partitions will be spread over fewer racks")));
 }
 
 TEST_F(BalancerTest, CancelRevertsOnlyItsOwnMoves) {

@@ -103,7 +103,9 @@ Findings ailing_brokers(const Findings& of_topics) {
          .cure = lags
                      ? "After a restart, wait until it has caught up. Otherwise check its log, its disk, its "
                        "network and the replication throttles."
-                     : "Read that broker's log. A failed log directory needs a working disk and a restart.",
+                     : "Read that broker's log. A failed log directory needs a working disk and a restart. "
+                       "To make its "
+                       "replicas again on other disks, run: barnabas nodes rebalance",
          .broker_id = broker});
     if (lags)
       findings.back().causes = {{.check = "unreached-address", .broker_id = broker},
@@ -282,7 +284,9 @@ Finding offline_replicas(const std::string& topic, std::span<const std::int32_t>
                      counted(std::ssize(partitions), "partition"), "."),
           .cure =
               "Read that broker's log. Barnabas repairs a damaged "
-              "replica from the leader. A failed log directory needs a working disk and a restart.",
+              "replica from the leader. A failed log directory needs a working disk and a restart. To make "
+              "its replicas "
+              "again on other disks, run: barnabas nodes rebalance",
           .topic = topic,
           .broker_id = broker_id,
           .causes = {{.check = "offline-directory", .broker_id = broker_id}}};
@@ -323,7 +327,7 @@ std::optional<Finding> filling_disk(const cluster::DiskName& name, const cluster
                      : ""),
       .cure =
           "Lower retention.ms or set retention.bytes for the largest topics, delete unused ones, or add "
-          "space. If other brokers have room, run: barnabas nodes rebalance",
+          "space. If other disks have room, or after you have added a broker, run: barnabas nodes rebalance",
       .broker_id = name.first};
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 
 #include "common/logging.h"
 #include "common/strings/text.h"
@@ -79,17 +80,22 @@ LogDirectory* LogDirectories::find(const std::string& path) const {
 }
 
 LogDirectory* LogDirectories::choose(const Uuid& directory_id) const {
-  const auto is_better = [](const LogDirectory& one, const LogDirectory& other) {
-    if (one.is_cordoned() != other.is_cordoned()) return other.is_cordoned();
-    return one.partition_count < other.partition_count;
-  };
-  LogDirectory* chosen = nullptr;
+  std::vector<LogDirectory*> online;
   for (const auto& directory : directories_) {
     if (!directory->is_online() || !directory->holds_partitions) continue;
     if (!directory_id.is_zero() && directory->id() == directory_id) return directory.get();
-    if (chosen == nullptr || is_better(*directory, *chosen)) chosen = directory.get();
+    online.push_back(directory.get());
   }
-  return chosen;
+  if (online.size() < 2) return online.empty() ? nullptr : online.front();
+  // Nobody knows how large the log will become, so each disk gets logs in proportion to its size.
+  const auto rank = [this](const LogDirectory* directory) {
+    const DiskSpace space = files_.disk_space(directory->path()).value_or(DiskSpace());
+    return std::tuple(directory->is_cordoned(), directory->is_full.load(),
+                      space.usable_bytes < space.total_bytes / 5,
+                      static_cast<double>(directory->partition_count + 1) /
+                          static_cast<double>(std::max<std::int64_t>(space.total_bytes, 1)));
+  };
+  return *std::ranges::min_element(online, {}, rank);
 }
 
 std::optional<LogDirectories::DirectoryState> LogDirectories::state_of(const std::string& path) const {
@@ -123,6 +129,21 @@ std::vector<DirectoryDescription> LogDirectories::describe() const {
     }
   }
   return all;
+}
+
+std::int64_t LogDirectories::bytes_of_removed(const std::string& path) const {
+  const auto list = [this](const std::string& folder) {
+    return files_.list(folder).value_or(std::vector<DirectoryEntry>());
+  };
+  std::int64_t bytes = 0;
+  for (const DirectoryEntry& entry : list(path)) {
+    if (!entry.is_directory || !entry.name.ends_with("-delete")) continue;
+    const std::string folder = join_path(path, entry.name);
+    for (const DirectoryEntry& file : list(folder))
+      if (file.name.ends_with(".log"))
+        bytes += files_.info(join_path(folder, file.name)).value_or(FileInfo()).size;
+  }
+  return bytes;
 }
 
 std::vector<Uuid> LogDirectories::online_ids() const {

@@ -48,6 +48,7 @@ class LogDirectories {
 
   const std::vector<std::unique_ptr<LogDirectory>>& all() const { return directories_; }
   LogDirectory* find(const std::string& path) const;
+  // The directory with this id if it is online, and otherwise the best one for a new log. Blocks.
   LogDirectory* choose(const Uuid& directory_id) const;
   struct DirectoryState {
     bool online = false;
@@ -56,6 +57,8 @@ class LogDirectories {
   // Nullopt if no directory for partitions has this path.
   std::optional<DirectoryState> state_of(const std::string& path) const;
   std::vector<DirectoryDescription> describe() const;
+  // The size of the removed partitions whose folders are still in this directory. Blocks.
+  std::int64_t bytes_of_removed(const std::string& path) const;
   std::vector<Uuid> online_ids() const;
   std::vector<std::string> offline_paths() const;
   // cordoned.log.dirs: these paths take no new partitions from now on, all others do.

@@ -460,7 +460,8 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
   }
   const MutexLock creation(creation_);
   if (auto log = find(partition)) return log;
-  if (table_.entry_of(partition).unloaded) {
+  if (const auto unloaded = table_.entry_of(partition).unloaded) {
+    if (is_new && !unloaded->directory->is_online()) table_.mark_stray(partition);
     auto log = load_again(partition, topic_id, config);
     if (!log || *log) return log;
   }

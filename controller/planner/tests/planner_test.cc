@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 
 #include "common/random.h"
@@ -30,6 +31,14 @@ Cluster placed_cluster(int brokers, int racks, std::size_t partitions, std::size
   return cluster;
 }
 
+std::optional<DiskIndex> disk_in(const Ids& replicas, const std::vector<DiskIndex>& disks,
+                                 const Broker& broker) {
+  const auto at = std::ranges::find(replicas, broker.id);
+  if (at == replicas.end()) return std::nullopt;
+  const DiskIndex disk = disks.at(at - replicas.begin());
+  return disk == kUnknownDisk ? 0 : disk;
+}
+
 // Returns the number of copied replicas.
 int carry_out(Cluster& cluster, const std::vector<Move>& moves) {
   int copies = 0;
@@ -39,19 +48,24 @@ int carry_out(Cluster& cluster, const std::vector<Move>& moves) {
     EXPECT_EQ(std::set(move.replicas.begin(), move.replicas.end()).size(), move.replicas.size());
     EXPECT_GE(move.replicas.size(), std::min(partition.replicas.size(), partition.wanted_replicas));
     int added = 0;
+    partition.disks.resize(partition.replicas.size(), kUnknownDisk);
     for (Broker& broker : cluster.brokers) {
-      const auto change =
-          std::ranges::count(move.replicas, broker.id) - std::ranges::count(partition.replicas, broker.id);
-      if (change == 0) continue;
-      if (broker.total_bytes > 0) broker.free_bytes -= change * partition.bytes;
-      added += change > 0;
-      EXPECT_TRUE(change < 0 || broker.standing == Standing::kUsable);
-      EXPECT_TRUE(broker.standing != Standing::kResting ||
+      const auto before = disk_in(partition.replicas, partition.disks, broker);
+      const auto after = disk_in(move.replicas, move.disks, broker);
+      if (before == after) continue;
+      if (before >= 0 && !broker.disks.empty()) broker.disks.at(*before).free_bytes += partition.bytes;
+      if (after && !broker.disks.empty()) broker.disks.at(*after).free_bytes -= partition.bytes;
+      added += after.has_value();
+      EXPECT_TRUE(!after || (broker.standing == Standing::kUsable && before != kFailedForGood));
+      EXPECT_TRUE(!after || !(before >= 0) || broker.moves_between_disks);
+      EXPECT_TRUE(!after || broker.disks.empty() || !broker.disks.at(*after).is_cordoned);
+      EXPECT_TRUE(broker.standing != Standing::kResting || before < 0 ||
                   partition.replicas.size() > partition.wanted_replicas);
     }
     EXPECT_EQ(move.bytes_to_copy, added * partition.bytes);
     copies += added;
     partition.replicas = move.replicas;
+    partition.disks = move.disks;
   }
   return copies;
 }
@@ -106,9 +120,31 @@ Cluster random_cluster(Random& random) {
     if (random.below(6) == 0)
       broker.standing = random.below(2) == 0 ? Standing::kResting : Standing::kLeaving;
     if (!knows_space) continue;
-    broker.free_bytes = static_cast<std::int64_t>(random.below(400 * kGiB));
-    broker.total_bytes = broker.free_bytes + used[broker.id];
+    const auto free_bytes = static_cast<std::int64_t>(random.below(400 * kGiB));
+    broker.disks = {{free_bytes + used[broker.id], free_bytes}};
   }
+  return cluster;
+}
+
+// Its brokers have up to three disks, and some replicas are on failed ones.
+Cluster random_cluster_with_disks(Random& random) {
+  Cluster cluster = random_cluster(random);
+  for (Broker& broker : cluster.brokers) {
+    broker.disks.resize(1 + random.below(3));
+    broker.moves_between_disks = random.below(3) != 0;
+    for (Disk& disk : broker.disks) {
+      disk.total_bytes = disk.free_bytes = 1 + static_cast<std::int64_t>(random.below(200 * kGiB));
+      disk.is_cordoned = &disk != &broker.disks.front() && random.below(5) == 0;
+    }
+  }
+  for (Partition& partition : cluster.partitions)
+    for (const std::int32_t id : partition.replicas) {
+      std::vector<Disk>& disks = cluster.brokers[id].disks;
+      const auto failed = random.below(2) == 0 ? kFailedDisk : kFailedForGood;
+      partition.disks.push_back(random.below(10) == 0 ? failed
+                                                      : static_cast<DiskIndex>(random.below(disks.size())));
+      if (partition.disks.back() >= 0) disks[partition.disks.back()].total_bytes += partition.bytes;
+    }
   return cluster;
 }
 
@@ -156,7 +192,7 @@ TEST(Planner, LowerFactorDropsLeavingAndThenRestingReplicas) {
 
 TEST(Planner, KeepsReplicasThatFindNoPlace) {
   const Plan result =
-      plan({{{0, "", Standing::kUsable, 100, 50}}, {{0, {0, 7}, 2}, {0, {7}, 1, 60}}}, Goal::kBalance);
+      plan({{{0, "", Standing::kUsable, {{100, 50}}}}, {{0, {0, 7}, 2}, {0, {7}, 1, 60}}}, Goal::kBalance);
   EXPECT_TRUE(result.moves.empty());
   ASSERT_EQ(result.unplaced.size(), 2u);
   EXPECT_EQ(result.unplaced[0].cause, Unplaced::Cause::kTooFewBrokers);
@@ -164,16 +200,37 @@ TEST(Planner, KeepsReplicasThatFindNoPlace) {
 }
 
 TEST(Planner, RelievesADiskWithTheSmallestReplicaThatSuffices) {
-  Cluster cluster{{{0, "", Standing::kUsable, 100, 15}, {1, "", Standing::kUsable, 100, 90}},
+  Cluster cluster{{{0, "", Standing::kUsable, {{100, 15}}}, {1, "", Standing::kUsable, {{100, 90}}}},
                   {{0, {0}, 1, 2}, {0, {0}, 1, 10}, {0, {0}, 1, 40}}};
   EXPECT_EQ(reach_goal(cluster, Goal::kRepair), 0);
   EXPECT_EQ(reach_goal(cluster, Goal::kRelieveDisks), 1);
   EXPECT_EQ(cluster.partitions[1].replicas, Ids{1});
 }
 
+TEST(Planner, DoesNotAddUpTheDisksOfABroker) {
+  const Broker split{0, "", Standing::kUsable, {{100, 100}, {100, 100}}};
+  EXPECT_EQ(plan({{split}, {{0, {7}, 1, 120}}}, Goal::kRepair).unplaced.size(), 1u);
+  Cluster cluster{{{0, "", Standing::kUsable, {{50, 50}, {500, 500}}}},
+                  std::vector<Partition>(10, {0, {7}, 1, 30})};
+  for (const Move& move : plan(cluster, Goal::kRepair).moves)
+    cluster.brokers[0].disks.at(move.disks.at(0)).free_bytes -= 30;
+  EXPECT_EQ(cluster.brokers[0].disks[0].free_bytes, 20);
+  EXPECT_EQ(cluster.brokers[0].disks[1].free_bytes, 230);
+}
+
+TEST(Planner, RelievesADiskWithinItsBrokerOrNamesIt) {
+  Cluster cluster{{{0, "", Standing::kUsable, {{100, 0}, {500, 500}}}}, {{0, {0}, 1, 50, false, {0}}}};
+  EXPECT_EQ(plan(cluster, Goal::kBalance).crowded, Ids{0});
+  cluster.brokers[0].moves_between_disks = true;
+  EXPECT_EQ(plan(cluster, Goal::kBalance).crowded, Ids{});
+  EXPECT_EQ(reach_goal(cluster), 1);
+  EXPECT_EQ(cluster.partitions[0].disks, Ids{1});
+}
+
 TEST(Planner, BalancesNodesThatShareANearlyFullDisk) {
   Cluster cluster{{}, std::vector<Partition>(9, {0, {0}, 1, 1000})};
-  for (int id = 0; id < 3; ++id) cluster.brokers.push_back({id, "", Standing::kUsable, 100 * kGiB, 4 * kGiB});
+  for (int id = 0; id < 3; ++id)
+    cluster.brokers.push_back({id, "", Standing::kUsable, {{100 * kGiB, 4 * kGiB}}});
   EXPECT_EQ(reach_goal(cluster), 6);
 }
 
@@ -207,7 +264,8 @@ TEST(Planner, ReachesEachGoalWithOnePlan) {
     for (const Goal goal : {Goal::kRepair, Goal::kRelieveDisks, Goal::kBalance}) {
       Cluster cluster = before;
       reach_goal(cluster, goal);
-      for (const Broker& broker : cluster.brokers) EXPECT_GE(broker.free_bytes, -1);
+      for (const Broker& broker : cluster.brokers)
+        for (const Disk& disk : broker.disks) EXPECT_GE(disk.free_bytes, 0);
       std::size_t broken = 0;
       for (const Partition& each : cluster.partitions) {
         const auto leaves = [&](int id) { return cluster.brokers[id].standing == Standing::kLeaving; };
@@ -216,6 +274,30 @@ TEST(Planner, ReachesEachGoalWithOnePlan) {
       EXPECT_EQ(plan(before, goal).unplaced.size(), broken);
     }
   }
+}
+
+// Within one plan, a replica cannot leave its broker and return to another disk. So a further one may find
+// moves.
+TEST(Planner, ComesToRestWithSeveralAndFailedDisks) {
+  int first_copies = 0, later_copies = 0;
+  for (std::uint64_t seed = 0; seed < 600; ++seed) {
+    SCOPED_TRACE(seed);
+    const Cluster before = random_cluster_with_disks(*seeded_random(seed));
+    for (const Goal goal : {Goal::kRepair, Goal::kRelieveDisks, Goal::kBalance}) {
+      Cluster cluster = before;
+      const Plan first = plan(cluster, goal);
+      first_copies += carry_out(cluster, first.moves);
+      for (std::size_t at = 0; at < cluster.partitions.size(); ++at)
+        if (std::ranges::any_of(cluster.partitions[at].disks,
+                                [](DiskIndex disk) { return disk < kUnknownDisk; }))
+          EXPECT_EQ(std::ranges::count(first.unplaced, at, &Unplaced::partition), 1);
+      for (int round = 0; round < 3; ++round) later_copies += carry_out(cluster, plan(cluster, goal).moves);
+      EXPECT_EQ(plan(cluster, goal).moves.size(), 0u);
+      for (const Broker& broker : cluster.brokers)
+        for (const Disk& disk : broker.disks) EXPECT_GE(disk.free_bytes, 0);
+    }
+  }
+  EXPECT_LE(later_copies, first_copies / 100);
 }
 
 // Starts a few moves of each plan, while others run and sizes drift by 1 %. Returns the copies.
