@@ -164,7 +164,6 @@ def test_a_small_disk_beside_a_large_one_does_not_fill(new_cluster):
         assert len(list(small.data.glob("later-*"))) <= 2
 
 
-@pytest.mark.quick
 def test_the_removal_of_the_last_broker_of_a_rack_says_what_is_lost(new_cluster):
     cluster = new_cluster("fixed", ids=(1, 2, 3, 4), voters=3)
     for node in cluster.nodes:
@@ -180,7 +179,7 @@ def test_the_removal_of_the_last_broker_of_a_rack_says_what_is_lost(new_cluster)
 
 
 @pytest.mark.parametrize(("cause", "words"), [
-    pytest.param("full", "broker 4, whose disk is full", marks=pytest.mark.quick),
+    ("full", "broker 4, whose disk is full"),
     ("cut", "and no throttle holds it back"), ("throttle", "The throttle of 1024 bytes per second holds")])
 def test_a_stalled_move_names_its_cause(new_cluster, cause, words):
     settings = {**REPLICATED, "barnabas.sick.nodes.enable": "false"}
