@@ -486,15 +486,19 @@ ActiveController::Decided<HealthVerdict> ActiveController::report_vitals(std::in
   return {verdict, append(brokers_.set_aside(*image, broker))};
 }
 
-// If no other voter can win, this node is elected again. So it pauses between its attempts.
+// If no other voter could win, this node is elected again. It then resigns as soon as another has its log.
+// The pause grows, because all voters may be sick.
 void ActiveController::resign_if_sick() {
-  constexpr std::int64_t kPauseMs = 60'000;
+  constexpr std::int64_t kMinPauseMs = 5'000, kMaxPauseMs = 60'000;
   const bool is_sick = std::exchange(is_sick_without_broker_, false) || has_stuck_thread_ ||
                        (sick_.aside() == config_.node_id && knows_own_sickness_);
-  if (!is_sick || !quorum_.leads() || quorum_.core().voters().size() < 3 ||
-      clock_.monotonic_ms() < next_resignation_ms_)
+  const std::int64_t now_ms = clock_.monotonic_ms();
+  if (!is_sick || !quorum_.leads() || !quorum_.core().is_established() || quorum_.is_only_voter() ||
+      now_ms < next_resignation_ms_)
     return;
-  next_resignation_ms_ = clock_.monotonic_ms() + kPauseMs;
+  if (now_ms > next_resignation_ms_ + kMaxPauseMs) resignation_pause_ms_ = 0;
+  resignation_pause_ms_ = std::clamp(2 * resignation_pause_ms_, kMinPauseMs, kMaxPauseMs);
+  next_resignation_ms_ = now_ms + resignation_pause_ms_;
   controller_logger.warn("The active controller resigns, because its node is sick");
   quorum_.react(quorum_.core().resign());
 }

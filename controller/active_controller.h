@@ -159,6 +159,7 @@ class ActiveController final : QuorumDriver::Listener {
   std::int64_t elected_ms_ = 0;           // monotonic
   std::int64_t last_led_ms_ = 0;          // monotonic
   std::int64_t next_resignation_ms_ = 0;  // monotonic
+  std::int64_t resignation_pause_ms_ = 0;
   bool knows_own_sickness_ = false;       // this node's broker can tell the next controller
   bool is_sick_without_broker_ = false;   // until the next housekeeping
   std::int64_t last_balance_ms_ = 0;      // monotonic

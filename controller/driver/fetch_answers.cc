@@ -29,6 +29,12 @@ Answer begin_answer(const QuorumDriver& quorum, std::int32_t known_epoch) {
   return out;
 }
 
+// A leader whose disk has stalled since its election may be replaced already. Brokers must not take its log
+// for complete.
+std::int64_t shown_high_watermark(const QuorumCore& core) {
+  return core.is_established() ? core.high_watermark() : -1;
+}
+
 }  // namespace
 
 FetchedMetadata answer_fetch(QuorumDriver& quorum, MetadataReplica& replica, const MetadataFetch& fetch,
@@ -39,7 +45,7 @@ FetchedMetadata answer_fetch(QuorumDriver& quorum, MetadataReplica& replica, con
   else if (const Voter* leader = quorum.addresses().find(out.leader_id))
     out.leader_endpoints = leader->endpoints;
   if (out.error != ErrorCode::kNone) return out;
-  out.high_watermark = quorum.core().high_watermark();
+  out.high_watermark = shown_high_watermark(quorum.core());
   out.start_offset = replica.log().start_offset();
 
   const SnapshotId snapshot = replica.log().newest_snapshot().value_or(SnapshotId());
@@ -71,7 +77,7 @@ FetchedMetadata answer_fetch(QuorumDriver& quorum, MetadataReplica& replica, con
     }
   }
   const auto noted = quorum.perform(quorum.core().fetched(fetch.replica, fetch.offset, wall_ms));
-  out.high_watermark = quorum.core().high_watermark();
+  out.high_watermark = shown_high_watermark(quorum.core());
   if (noted && fetch.offset >= replica.end().offset) return out;
   auto records = noted ? replica.log().read(fetch.offset, fetch.bytes_max) : unexpected(noted.error());
   if (records) {

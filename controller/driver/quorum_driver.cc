@@ -78,6 +78,7 @@ void QuorumDriver::react(QuorumActions actions) {
   auto done = perform(std::move(actions));
   if (done && core_->is_leader() && !has_taken_over_) done = take_over();
   if (!done) fail("The metadata quorum", done.error());
+  core_->actions_done(clock_.monotonic_ms());
 }
 
 bool QuorumDriver::is_settled() const {
@@ -195,7 +196,7 @@ ApiError QuorumDriver::check_voter_change() const {
   if (replica_.named_voters().kraft_version() < 1)
     return {ErrorCode::kUnsupportedVersion,
             "The voters of this cluster are configured, because its kraft.version is 0."};
-  if (core_->high_watermark() <= core_->epoch_start_offset())
+  if (!core_->is_established())
     return {ErrorCode::kRequestTimedOut, "The new leader has not committed a record yet; try again."};
   if (replica_.named_voters().offset() >= core_->high_watermark())
     return {ErrorCode::kRequestTimedOut,

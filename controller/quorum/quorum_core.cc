@@ -26,6 +26,7 @@ constexpr std::int64_t kSplitBehindMs = 250;
 constexpr std::int64_t kLeaderGoneMs = 500;
 // Voters without data wait this long for the others, one of which may have data, before they found a cluster.
 constexpr std::int64_t kFoundingMs = 1'000;
+constexpr std::int64_t kMaxPatience = 8;
 constexpr std::int64_t kArbiterAfterMs = 500;
 constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
 
@@ -42,8 +43,11 @@ QuorumCore::QuorumCore(ReplicaKey self, VoterSet voters, ElectionState stored, L
       log_(log),
       flushed_offset_(log.offset) {}
 
+// One write serves all changes of an event, because a candidate may be waiting for a slow disk.
 void QuorumCore::store(QuorumActions& actions) {
   state_.is_catching_up = is_new_;
+  for (QuorumAction& action : actions)
+    if (auto* earlier = std::get_if<StoreElectionState>(&action)) return void(earlier->state = state_);
   actions.emplace_back(StoreElectionState{state_});
 }
 
@@ -88,6 +92,12 @@ QuorumActions QuorumCore::start(std::int64_t now_ms) {
   return actions;
 }
 
+void QuorumCore::actions_done(std::int64_t now_ms) {
+  campaign_ms_ += now_ms - now_ms_;
+  if (leads_since_ms_ == now_ms_) leads_since_ms_ = now_ms;
+  now_ms_ = now_ms;
+}
+
 QuorumActions QuorumCore::restate() {
   ASSERT(role_ != Role::kLeader);
   QuorumActions actions;
@@ -106,6 +116,7 @@ QuorumActions QuorumCore::tick(std::int64_t now_ms) {
     announce(actions);
   } else if (now_ms_ >= next_campaign_ms()) {
     is_following_ = false;
+    if (campaign_ == Campaign::kElection) patience_ = std::min(2 * patience_, kMaxPatience);
     if (role_ == Role::kCandidate) role_ = Role::kUnattached;
     campaign(Campaign::kPreliminary, actions);
   } else if (campaign_ != Campaign::kNone && now_ms_ >= ask_again_ms_) {
@@ -138,7 +149,8 @@ void QuorumCore::raise_epoch() {
 }
 
 void QuorumCore::campaign(Campaign kind, QuorumActions& actions) {
-  campaign_after(times_.election_ms + random_ms(times_.election_ms));
+  campaign_after((kind == Campaign::kElection ? patience_ : 1) * times_.election_ms +
+                 random_ms(times_.election_ms));
   campaign_ = kind;
   if (kind == Campaign::kElection) {
     is_new_ = false;
@@ -519,12 +531,14 @@ void QuorumCore::advance(QuorumActions& actions) {
   const std::int64_t held = ends[voters_.majority() - 1];
   if (held <= epoch_start_offset_ || held <= high_watermark_) return;
   high_watermark_ = held;
+  patience_ = 1;
   actions.emplace_back(AdvanceHighWatermark{held});
 }
 
 void QuorumCore::leader_answered() {
   if (role_ != Role::kFollower) return;
   is_following_ = true;
+  patience_ = 1;
   is_needed_ = false;
   ask_arbiter_ms_.reset();
   failed_fetches_ = 0;

@@ -114,6 +114,8 @@ class QuorumCore {
   std::int64_t next_tick_ms() const;  // the highest number if there is nothing to wait for
   // Delays that later events begin count from this time, or from that of the last tick().
   void set_time(std::int64_t now_ms) { now_ms_ = now_ms; }
+  // The actions of an event are complete. The time that the disk took for them counts against no timeout.
+  void actions_done(std::int64_t now_ms);
   // The actions that lead to the current state, after earlier ones have failed. Not on a leader.
   QuorumActions restate();
   // Gives up leadership. No records may be appended afterwards.
@@ -170,6 +172,8 @@ class QuorumCore {
   bool is_caught_up(const ReplicaKey& observer, std::int64_t now_ms) const;
   // First offset of the leader's epoch, which is that of its LeaderChange record.
   std::int64_t epoch_start_offset() const { return epoch_start_offset_; }
+  // Whether this node leads, and a majority has the first record of its epoch.
+  bool is_established() const { return is_leader() && high_watermark_ > epoch_start_offset_; }
   std::int64_t high_watermark() const { return high_watermark_; }  // -1: unknown
   QuorumDescription describe(std::int64_t now_ms) const;
 
@@ -204,6 +208,7 @@ class QuorumCore {
   Campaign campaign_ = Campaign::kNone;
   std::int64_t campaign_ms_ = 0;  // when to begin the next one
   std::int64_t ask_again_ms_ = 0;
+  std::int64_t patience_ = 1;  // multiplies an election's timeout; doubles when one passes, for slow voters
   std::vector<std::int32_t> refused_by_;
   std::vector<std::int32_t> replaced_;  // would grant their vote, but have a new directory
   bool has_arbiter_ = false;

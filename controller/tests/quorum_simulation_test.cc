@@ -214,6 +214,47 @@ TEST(QuorumSimulationTest, AVoterWithAStuckThreadDoesNotSucceedALeaderThatCrashe
   }
 }
 
+TEST(QuorumSimulationTest, AStuckControllerThatWinsAgainSoonResignsAgain) {
+  Quorum quorum(1);
+  const std::int32_t first = settle(quorum);
+  for (std::int32_t id = 1; id <= kNodes; ++id) quorum.cut_off(id, id != first);
+  quorum.create_topic();  // so that no other log is long enough
+  quorum.stick_thread(first);
+  quorum.run(100);
+  quorum.crash(first % kNodes + 1);
+  for (std::int32_t id = 1; id <= kNodes; ++id) quorum.cut_off(id, false);
+  for (int step = 0; step < 100 && quorum.leaders().empty(); ++step) quorum.run(100);
+  ASSERT_EQ(quorum.leaders(), std::vector{first});
+  quorum.run(6'000);
+  ASSERT_EQ(quorum.leaders().size(), 1u);
+  EXPECT_NE(quorum.leaders().front(), first);
+}
+
+TEST(QuorumSimulationTest, AStuckControllerOfTwoResigns) {
+  Quorum quorum(1, Quorum::Kind::kArbitrated, 2);
+  quorum.run(5'000);
+  const std::int32_t first = quorum.leaders().at(0);
+  quorum.stick_thread(first);
+  quorum.run(3'000);
+  EXPECT_EQ(quorum.leaders(), std::vector{3 - first});
+}
+
+// A change of quorum-state is five operations, and so takes more than a second.
+TEST(QuorumSimulationTest, ASlowVoterAndAHealthyOneReplaceADeadLeader) {
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    Quorum quorum(seed);
+    quorum.run(2'000);
+    const std::int32_t first = settle(quorum);
+    quorum.slow_down(first % kNodes + 1, 250);
+    quorum.crash(first);
+    for (int step = 0; step < 6 && quorum.acknowledged() < 2; ++step) {
+      quorum.run(5'000);
+      quorum.create_topic();
+    }
+    EXPECT_GE(quorum.acknowledged(), 2u) << seed;
+  }
+}
+
 TEST(QuorumSimulationTest, AQuorumWhoseThreadsAreAllStuckKeepsALeader) {
   Quorum quorum(1);
   settle(quorum);

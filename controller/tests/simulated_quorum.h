@@ -48,6 +48,13 @@ class Quorum : Arbiter {
     at(id).files->set_capacity(is_full ? 0 : INT64_MAX);
   }
   void stick_thread(std::int32_t id) { at(id).node->active->set_stuck_thread(true); }
+  // Each change of a file blocks the node's controller for this time.
+  void slow_down(std::int32_t id, std::int64_t ms) {
+    at(id).files->set_trace([&member = at(id), ms](const std::string&) {
+      member.node->clock.advance_ms(ms);
+      member.busy_ms += ms;
+    });
+  }
   const ActiveController& controller(std::int32_t id) { return *at(id).node->active; }
 
   void run(std::int64_t ms) {
@@ -76,6 +83,7 @@ class Quorum : Arbiter {
   void crash(std::int32_t id) {
     Member& member = at(id);
     ++member.life;
+    member.busy_ms = 0;
     constexpr std::array kLosses{CrashLoss::kNothing, CrashLoss::kJournaled, CrashLoss::kAllUnsynced};
     member.files->crash(kLosses[random_->below(kLosses.size())]);
     member.replies.reset();
@@ -187,7 +195,9 @@ class Quorum : Arbiter {
     std::unique_ptr<Link> link;
     std::unique_ptr<Node> node;  // null while it is down
     std::unique_ptr<WaitingReplies> replies;
-    std::int64_t checked_offset = -1;  // of its image
+    std::int64_t checked_offset = -1;                      // of its image
+    std::int64_t busy_ms = 0;                              // by which its clock is ahead
+    std::vector<std::move_only_function<void()>> backlog;  // waits for the end of that time
     int life = 0;
     int lost_disks = 0;
     bool is_cut_off = false;
@@ -266,25 +276,34 @@ class Quorum : Arbiter {
   void later(std::int64_t ms, std::move_only_function<void()> event) {
     events_.emplace(now_ + ms, std::move(event));
   }
+  void when_free(std::int32_t id, std::move_only_function<void()> event) {
+    if (at(id).busy_ms == 0) return event();
+    at(id).backlog.push_back(std::move(event));
+  }
 
   template <class Reply, class Handle>
   void send(std::int32_t from, std::int32_t to, Handle handle, QuorumLink::Done<Reply> done) {
     const int life = at(from).life;
     const auto answer = [this, from, life, done = std::make_shared<QuorumLink::Done<Reply>>(std::move(done))](
                             std::optional<Reply> reply) {
-      if (at(from).node && at(from).life == life) (*done)(std::move(reply));
+      when_free(from, [this, from, life, done, reply = std::move(reply)]() mutable {
+        if (at(from).node && at(from).life == life) (*done)(std::move(reply));
+      });
     };
     if (!is_lucky()) return later(kTimeoutMs, [answer] { answer(std::nullopt); });
     const int times = is_lucky() ? 1 : 2;
     for (int copy = 1; copy <= times; ++copy) {
-      later(delay(), [this, from, to, handle, answer, is_last = copy == times] {
+      auto serve = [this, from, to, handle, answer, is_last = copy == times, end = now_ + kTimeoutMs] {
         const bool arrives = at(to).node && !at(from).is_cut_off && !at(to).is_cut_off;
         std::optional<Reply> reply;
         if (arrives) reply = handle(*at(to).node->active);
         if (!is_last) return;
         if (arrives && !is_lucky()) return later(kTimeoutMs, [answer] { answer(std::nullopt); });
-        later(delay(), [answer, reply = std::move(reply)]() mutable { answer(std::move(reply)); });
-      });
+        if (now_ + at(to).busy_ms > end) return later(end - now_, [answer] { answer(std::nullopt); });
+        later(at(to).busy_ms + delay(),
+              [answer, reply = std::move(reply)]() mutable { answer(std::move(reply)); });
+      };
+      later(at(from).busy_ms + delay(), [this, to, serve] { when_free(to, serve); });
     }
   }
 
@@ -361,8 +380,11 @@ class Quorum : Arbiter {
   void tick(std::int32_t id) {
     Member& member = at(id);
     if (!member.node) return;
+    if (member.busy_ms > 0) return void(--member.busy_ms);
     member.node->clock.advance_ms(1);
     ActiveController& active = *member.node->active;
+    active.quorum().wake();
+    for (auto& event : std::exchange(member.backlog, {})) event();
     member.replies->settle(active.quorum().commit());
     active.housekeep();
     member.replies->settle({});
