@@ -2,6 +2,7 @@
 
 #include "common/strings/text.h"
 #include "dispatch/faults/injector.h"
+#include "dispatch/introduction.h"
 #include "dispatch/login.h"
 
 namespace barnabas::dispatch {
@@ -121,10 +122,21 @@ void KafkaFrames::add_witness(ClientConnection& client, ByteView frame) const {
                             client.principal, client.software_name, client.software_version});
 }
 
+// Only after the login, so that nobody without one can displace a connection.
+bool KafkaFrames::introduce(network::Connection& connection, ListedClient& client,
+                            std::string_view client_id) const {
+  if (client.is_introduced || (client.login && !client.login->is_done())) return true;
+  client.is_introduced = true;
+  network::Introduction introduction = introduction_of(client_id);
+  introduction.is_essential |= serves_only_nodes_;
+  return connection.introduce(introduction);
+}
+
 void KafkaFrames::on_frame(network::Connection& connection, SharedBytes frame, network::ResponseSlot slot) {
   auto client = std::static_pointer_cast<ClientConnection>(connection.session);
   if (client->login && client->login->take(connection, *client, frame, slot)) return;
   const std::string_view client_id = client_id_in(frame.view);
+  if (!introduce(connection, static_cast<ListedClient&>(*client), client_id)) return;
   client->has_sent(client_id);
   if (client->needs_witness) add_witness(*client, frame.view);
   const Dispatcher* dispatcher = choose_ ? choose_(*client, client_id, api_key_in(frame.view)) : nullptr;

@@ -36,6 +36,8 @@ class KafkaFrames final : public network::FrameHandler {
     open_ = &open;
     follows_ = follows;
   }
+  // All clients count as nodes at a limit of connections. Call before the listeners accept connections.
+  void serve_only_nodes() { serves_only_nodes_ = true; }
   // `injector` outlives the listeners. Call before they accept connections.
   void inject(const FaultInjector& injector) { injector_ = &injector; }
   // Clients of this listener must authenticate. Call before it accepts connections; its initial limit of
@@ -52,6 +54,7 @@ class KafkaFrames final : public network::FrameHandler {
   void on_close(network::Connection& connection, std::string_view reason) override;
 
  private:
+  bool introduce(network::Connection& connection, ListedClient& client, std::string_view client_id) const;
   void add_witness(ClientConnection& client, ByteView frame) const;
   // False if serve() has been called meanwhile.
   bool hold(network::Connection& connection, SharedBytes& frame, network::ResponseSlot& slot);
@@ -59,6 +62,7 @@ class KafkaFrames final : public network::FrameHandler {
   std::atomic<const Dispatcher*> dispatcher_ = nullptr;
   Choose choose_;
   bool follows_ = false;
+  bool serves_only_nodes_ = false;
   OpenConnections* open_ = nullptr;
   const FaultInjector* injector_ = nullptr;
   Mutex mutex_;

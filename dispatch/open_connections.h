@@ -24,6 +24,7 @@ class BatchOrder;
 // The state of a connection with what no handler needs. Used by the connection's thread.
 struct ListedClient : ClientConnection {
   std::int64_t opened_ms = 0;
+  bool is_introduced = false;               // to the limits of connections
   bool is_dropped = false;                  // by an injected fault: no request is answered any more
   std::shared_ptr<BatchOrder> batch_order;  // null until an injected fault refuses a request
 };

@@ -23,6 +23,13 @@ struct ConnectionInfo {
   std::uint16_t local_port = 0;
 };
 
+// Who a client says that it is. It decides who gets a connection at a limit; see ConnectionLimits.
+struct Introduction {
+  std::string client_id;
+  std::string family;         // the same for the client ids of one application
+  bool is_essential = false;  // a node or an operator
+};
+
 // A frame without its four-byte length, and the slot for its response.
 struct Request {
   SharedBytes frame;
@@ -60,6 +67,9 @@ class Connection {
   virtual std::optional<std::string> peer_name() const { return {}; }
   // The client is authenticated: ListenerOptions::login_timeout_ms does not apply any more.
   virtual void logged_in() {}
+  // Call once, before the first request is served. False: a limit refuses the client, and the connection is
+  // closed.
+  virtual bool introduce(const Introduction&) { return true; }
 
   // State of the layer above. May be set from on_open on; released after on_close.
   std::shared_ptr<void> session;

@@ -55,8 +55,8 @@ class ConnectionGroup : public std::enable_shared_from_this<ConnectionGroup> {
   // Call after large allocations: the next sweeps return the allocator's free memory to the system.
   void trim_soon() { trims_left_ = kTrims; }
 
-  GroupCounter connections, accepted, ended, closed_idle, closed_on_error, frames_in, frames_out, bytes_in,
-      bytes_out;
+  GroupCounter connections, accepted, ended, refused, closed_idle, closed_on_error, frames_in, frames_out,
+      bytes_in, bytes_out;
 
  private:
   void start_sweeping();

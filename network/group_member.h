@@ -8,27 +8,12 @@
 #include <string_view>
 
 #include "network/connection.h"
+#include "network/connection_limits.h"
 #include "network/unique_socket.h"
 
 namespace barnabas::network {
 
 class ConnectionGroup;
-class ConnectionLimits;
-
-// Holds one admitted connection in ConnectionLimits and releases it when destroyed. Move-only.
-class Admission {
- public:
-  Admission(std::shared_ptr<ConnectionLimits> limits, std::string listener, std::string address)
-      : limits_(std::move(limits)), listener_(std::move(listener)), address_(std::move(address)) {}
-  Admission(Admission&&) noexcept = default;
-  Admission& operator=(Admission&&) = delete;
-  ~Admission();
-
- private:
-  std::shared_ptr<ConnectionLimits> limits_;
-  std::string listener_;
-  std::string address_;
-};
 
 // An accepted connection. Called on its group's thread. Calls ConnectionGroup::closed() when it has closed.
 class GroupMember {

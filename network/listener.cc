@@ -64,18 +64,11 @@ Result<int, std::string> open_socket(const ListenerOptions& options, const Socke
   return unexpected(failed);
 }
 
-std::string_view verdict_text(ConnectionLimits::Verdict verdict) {
-  switch (verdict) {
-    case ConnectionLimits::Verdict::kAdmitted:
-      return "admitted";
-    case ConnectionLimits::Verdict::kTooMany:
-      return "connection limit of the broker reached (max.connections, the limit of open files)";
-    case ConnectionLimits::Verdict::kTooManyOnListener:
-      return "connection limit of the listener reached (max.connections)";
-    case ConnectionLimits::Verdict::kTooManyFromAddress:
-      return "connection limit of the address reached (max.connections.per.ip)";
-  }
-  return "";
+std::string crowding_text(const Crowding& crowding) {
+  const std::string reached = concat(crowding.limit_name(), " is reached");
+  if (crowding.connections == 0) return reached;
+  return concat(reached, ", and client \"", crowding.client_id, "\" at ", crowding.address, " holds ",
+                crowding.connections, " connections");
 }
 
 }  // namespace
@@ -251,24 +244,25 @@ void Listener::admit(int socket, const SocketAddress& peer) {
   info.peer_port = peer.port();
   if (const auto wait = resources_.limits->wait_of(info.peer_address); wait.count() > 0) {
     refused_.fetch_add(1, std::memory_order_relaxed);
-    log_refusal(concat(info.peer_address, ":", info.peer_port),
-                "the address opens connections too fast (connection_creation_rate)");
+    log_limit(concat(info.peer_address, ":", info.peer_port),
+              "the address opens connections too fast (connection_creation_rate)");
     return close_later(socket, wait);
   }
-  const auto verdict = resources_.limits->admit(options_.name, info.peer_address);
-  if (verdict != ConnectionLimits::Verdict::kAdmitted) {
+  std::optional<Crowding> crowding;
+  auto admission = resources_.limits->admit(options_.name, info.peer_address, crowding);
+  if (crowding) log_limit(concat(info.peer_address, ":", info.peer_port), crowding_text(*crowding));
+  if (!admission) {
     refused_.fetch_add(1, std::memory_order_relaxed);  // before the peer can notice the close
     ::close(socket);
-    return log_refusal(concat(info.peer_address, ":", info.peer_port), verdict_text(verdict));
+    return;
   }
-  Admission admission(resources_.limits, options_.name, info.peer_address);
   const SocketAddress local = local_address_of(socket);
   info.local_address = local.host();
   info.local_port = local.port();
   if (options_.congestion_control.empty() && info.peer_address == info.local_address) stop_pacing(socket);
   info.id = connection_ids().fetch_add(1, std::memory_order_relaxed);
   const std::size_t turn = next_group_.fetch_add(1, std::memory_order_relaxed);
-  group_on(turn % resources_.threads->in_use())->adopt(socket, std::move(info), std::move(admission));
+  group_on(turn % resources_.threads->in_use())->adopt(socket, std::move(info), std::move(*admission));
 }
 
 // As in Kafka, a refused client notices the close when it may connect again. Beyond a number of open sockets,
@@ -299,16 +293,15 @@ std::vector<std::shared_ptr<ConnectionGroup>> Listener::groups() const {
 }
 
 // Logs at most one line a second, so that a flood of connections does not flood the log.
-void Listener::log_refusal(std::string_view peer, std::string_view reason) {
+void Listener::log_limit(std::string_view peer, std::string_view reason) {
   const std::int64_t now = resources_.clock->monotonic_ns();
-  std::int64_t last = refusal_logged_at_ns_.load();
-  unlogged_refusals_.fetch_add(1);
+  std::int64_t last = limit_logged_at_ns_.load();
+  unlogged_limits_.fetch_add(1);
   if (last != 0 && now - last < kLogIntervalNs) return;
-  if (!refusal_logged_at_ns_.compare_exchange_strong(last, now)) return;
-  const std::int64_t more = unlogged_refusals_.exchange(0) - 1;
-  listener_logger.warn(
-      "Refused connection from ", peer, " on ", options_.name, ": ", reason,
-      more > 0 ? concat("; ", more, " more refused since the last such message") : std::string());
+  if (!limit_logged_at_ns_.compare_exchange_strong(last, now)) return;
+  const std::int64_t more = unlogged_limits_.exchange(0) - 1;
+  listener_logger.warn("Connection from ", peer, " on ", options_.name, " meets a limit: ", reason,
+                       more > 0 ? concat("; ", more, " more since the last such message") : std::string());
 }
 
 ListenerCounters& ListenerCounters::operator+=(const ListenerCounters& other) {
@@ -334,6 +327,7 @@ ListenerCounters Listener::counters() const {
     sum.connections += group->connections.get();
     sum.accepted += group->accepted.get();
     sum.closed += group->ended.get();
+    sum.refused += group->refused.get();
     sum.closed_idle += group->closed_idle.get();
     sum.closed_on_error += group->closed_on_error.get();
     sum.frames_in += group->frames_in.get();

@@ -111,7 +111,7 @@ class Listener {
   void close_later(int socket, std::chrono::milliseconds delay);
   std::shared_ptr<ConnectionGroup> group_on(std::size_t thread);
   std::vector<std::shared_ptr<ConnectionGroup>> groups() const;
-  void log_refusal(std::string_view peer, std::string_view reason);
+  void log_limit(std::string_view peer, std::string_view reason);
 
   const ListenerOptions options_;
   const NetworkResources resources_;
@@ -127,8 +127,8 @@ class Listener {
   std::atomic<std::int64_t> blocked_ms_{0};
   // Refused connections that are still open.
   const std::shared_ptr<std::atomic<int>> held_ = std::make_shared<std::atomic<int>>(0);
-  std::atomic<std::int64_t> unlogged_refusals_{0};
-  std::atomic<std::int64_t> refusal_logged_at_ns_{0};
+  std::atomic<std::int64_t> unlogged_limits_{0};
+  std::atomic<std::int64_t> limit_logged_at_ns_{0};
 };
 
 }  // namespace barnabas::network

@@ -32,6 +32,8 @@ constexpr std::uint64_t kFramesPerTurn = 256;
 // A partial frame counts as activity each time it grows by this much. So a peer that sends a byte a second is
 // idle.
 constexpr std::size_t kProgressBytes = 64 * 1024;
+// For the handshake, the login and the first request of a connection beyond a limit.
+constexpr std::int64_t kGuestMs = 10'000;
 
 // Reads a slice into the page cache. Ignores errors: sending the slice reports them.
 void read_through(const FileSlice& slice) {
@@ -70,10 +72,6 @@ std::unique_ptr<Transport> make_transport(const ListenerOptions& options, int so
 
 }  // namespace
 
-Admission::~Admission() {
-  if (limits_) limits_->release(listener_, address_);
-}
-
 SocketConnection::SocketConnection(std::shared_ptr<ConnectionGroup> group, int socket, ConnectionInfo info,
                                    Admission admission, FrameHandler& handler)
     : group_(std::move(group)),
@@ -91,10 +89,21 @@ void SocketConnection::open() {
   group_->add_socket(watch_->fd());
   phase_ = Phase::kServing;
   opened_at_ns_ = active_at_ns_ = group_->now_ns();
+  admission_->note_request(opened_at_ns_);
+  admission_->on_dismissal([weak = weak_from_this(), loop = &group_->loop()] {
+    loop->post([weak] {
+      if (const auto self = weak.lock()) self->end(End::kLimit, "it makes room at a limit of connections");
+    });
+  });
   in_pump_ = true;  // prevents a pump within on_open, which may close the connection
   handler_.on_open(*this);
   in_pump_ = false;
   if (is_open()) arm_read();
+}
+
+bool SocketConnection::introduce(const Introduction& client) {
+  if (is_open() && !admission_->introduce(client)) end(End::kLimit, "a limit of connections is reached");
+  return is_open();
 }
 
 void SocketConnection::drain() {
@@ -245,6 +254,7 @@ ResponseSlot SocketConnection::begin_request() {
   frame_began_at_ns_ = 0;
   progress_bytes_ = 0;
   group_->frames_in.add(1);
+  admission_->note_request(active_at_ns_);
   const std::uint64_t sequence = next_request();
   pending_.emplace_back();
   return {shared_from_this(), sequence};
@@ -451,6 +461,8 @@ void SocketConnection::check_timeouts(std::int64_t now_ns, bool memory_short) {
   if (!is_open()) return;
   const ListenerOptions& options = group_->options();
   const std::int64_t opened_ms = (now_ns - opened_at_ns_) / 1'000'000;
+  if (opened_ms > kGuestMs && admission_->is_stranger())
+    return end(End::kLimit, "it is beyond a limit of connections, and has sent no request");
   if (!logged_in_ && opened_ms > options.login_timeout_ms)
     return end(End::kIdle, concat("not authenticated after ", opened_ms, " ms"));
   // The client decides how long its request may wait (long poll), and so how long the bytes after it are
@@ -499,6 +511,9 @@ void SocketConnection::end(End how, std::string_view reason) {
   phase_ = Phase::kClosed;
   const auto keep = shared_from_this();
   switch (how) {
+    case End::kLimit:
+      group_->refused.add(1);
+      [[fallthrough]];
     case End::kPeer:
     case End::kOurs:
       connection_logger.debug("Closed ", describe(), ": ", reason);
@@ -512,6 +527,7 @@ void SocketConnection::end(End how, std::string_view reason) {
       connection_logger.info("Closed ", describe(), ": ", reason);
       break;
   }
+  admission_.reset();  // before the peer can notice the close
   transport_.reset();  // before its socket is closed: TLS says goodbye
   group_->remove_socket(watch_->fd());
   watch_.reset();
@@ -521,7 +537,6 @@ void SocketConnection::end(End how, std::string_view reason) {
   handler_.on_close(*this, reason);
   output_.discard();
   session.reset();
-  admission_.reset();
   group_->closed(keep);
 }
 

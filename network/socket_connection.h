@@ -47,6 +47,7 @@ class SocketConnection final : public Connection,
     return transport_ ? transport_->peer_name() : std::nullopt;
   }
   void logged_in() override { logged_in_ = true; }
+  bool introduce(const Introduction& client) override;
 
   void complete(std::uint64_t sequence, ResponseOutcome&& outcome) override;
   void resume(Task task) override;
@@ -54,7 +55,7 @@ class SocketConnection final : public Connection,
   void on_writable() override;
 
  private:
-  enum class End : std::uint8_t { kPeer, kOurs, kIdle, kError };
+  enum class End : std::uint8_t { kPeer, kOurs, kIdle, kError, kLimit };
   enum class Phase : std::uint8_t {
     kClosed,  // also before open()
     kServing,

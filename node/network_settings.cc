@@ -74,9 +74,13 @@ network::IoThreads::Options io_thread_options(const broker::ConfigLayers& layers
 }
 
 network::ConnectionLimits::Limits connection_limits(const broker::ConfigLayers& layers, std::int64_t most) {
+  constexpr std::int64_t kMaxGuests = 64;
   network::ConnectionLimits::Limits limits;
-  const std::int64_t in_all = layers.integer("max.connections");
-  limits.in_all = is_stored_zero(layers, "max.connections", in_all) ? most : std::min(in_all, most);
+  limits.guests = std::clamp<std::int64_t>(most / 16, 1, kMaxGuests);
+  limits.descriptors = std::max<std::int64_t>(most - 2 * limits.guests, 1);
+  if (const std::int64_t in_all = layers.integer("max.connections");
+      !is_stored_zero(layers, "max.connections", in_all))
+    limits.in_all = in_all;
   limits.per_address = layers.integer("max.connections.per.ip");
   for (const auto& entry : split(layers.text("max.connections.per.ip.overrides"), ',')) {
     const auto colon = entry.rfind(':');
@@ -94,6 +98,11 @@ network::ConnectionLimits::Limits connection_limits(const broker::ConfigLayers& 
   constexpr std::int64_t kNoRate = 2'147'483'647;
   const std::int64_t rate = layers.integer("max.connection.creation.rate");
   if (rate != kNoRate) limits.creations_per_second = static_cast<double>(rate);
+  // As in Kafka, the inter-broker listener is spared only if clients have another one.
+  if (const auto all = broker::parse_listeners(layers)) {
+    for (const broker::ListenerEndpoint& endpoint : all->controller) limits.of_nodes.insert(endpoint.name);
+    if (all->broker.size() > 1) limits.of_nodes.insert(all->inter_broker_name);
+  }
   return limits;
 }
 

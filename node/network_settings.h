@@ -13,7 +13,7 @@
 namespace barnabas::node {
 
 network::IoThreads::Options io_thread_options(const broker::ConfigLayers& layers);
-// Limits the total to `most` if max.connections is higher.
+// `most`: the descriptors for all connections, including guests.
 network::ConnectionLimits::Limits connection_limits(const broker::ConfigLayers& layers,
                                                     std::int64_t most = INT64_MAX);
 network::ListenerOptions listener_options(const broker::ConfigLayers& layers,

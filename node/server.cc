@@ -40,6 +40,16 @@ std::string address_text(const broker::ListenerEndpoint& endpoint) {
   return concat(endpoint.name, "://", endpoint.host, ":", endpoint.port);
 }
 
+ClientEvent event_of(const network::Crowding& crowding) {
+  return {.kind = ClientEvent::Kind::kConnectionLimit,
+          .subject = crowding.listener,
+          .client_id = crowding.client_id,
+          .host = crowding.address,
+          .detail = std::string(crowding.limit_name()),
+          .code = std::to_underlying(crowding.limit),
+          .number = crowding.connections};
+}
+
 // The index of the inter-broker listener, if it also takes the requests of other nodes to the controller.
 // Both listeners must admit the same clients.
 std::optional<std::size_t> find_shared_listener(const broker::ListenerSettings& all,
@@ -66,6 +76,7 @@ Server::Server(broker::ConfigTexts fixed, Machine machine)
       open_files_(share_open_files(read_process_use().open_files_max)) {
   broker_frames_.list_in(connections_);
   controller_frames_.list_in(connections_, /*follows=*/false);
+  controller_frames_.serve_only_nodes();
 }
 
 Server::~Server() {
@@ -131,6 +142,8 @@ Result<void, std::string> Server::join() {
   if (layers->flag("barnabas.sick.nodes.enable"))
     health_ = std::make_unique<HealthWatch>(*node_, *files_, [this] { sever_clients(); });
   connections_.report_to(std::bind_front(&Node::note, node_.get()));
+  resources_.limits->report_to(
+      [this](const network::Crowding& crowding) { node_->note(event_of(crowding)); });
   node_->on_removal(on_removal_);
   connections_.follow_in({node_->parts().client_steps, clock_,
                           std::bind_front(&dispatch::RequestLog::name_of, &node_->parts().request_log)});

@@ -42,6 +42,7 @@ ClientEvent::About ClientEvent::about() const {
     case Kind::kMissingLogin:
     case Kind::kFailedLogin:
     case Kind::kLargeRequest:
+    case Kind::kConnectionLimit:
     case Kind::kConnected:
     case Kind::kToldBrokers:
     case Kind::kChangedTopic:

@@ -42,6 +42,8 @@ struct ClientEvent {
     kFailedLogin,
     kLargeRequest,
     kRefusedMember,  // by a group's coordinator; number: Kafka's error; detail: the client's setting
+    // Names the client with the most connections. number: how many; detail: the limit; code: its kind.
+    kConnectionLimit,
 
     // The steps of ClientSteps, in their usual order. Their topic is in `topic`.
     kConnected = 64,    // detail: the user and the software

@@ -1,41 +1,145 @@
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <deque>
+
 #include "network/connection_limits.h"
 #include "network/memory_budget.h"
 
 namespace barnabas::network {
 namespace {
 
-using Verdict = ConnectionLimits::Verdict;
+using Limit = Crowding::Limit;
+
+class Crowd {
+ public:
+  struct Member {
+    std::optional<Admission> admission;
+    bool is_dismissed = false;
+  };
+  explicit Crowd(ConnectionLimits::Limits most)
+      : limits(std::make_shared<ConnectionLimits>(std::move(most))) {}
+
+  // Null if it is refused.
+  Member* connect(const std::string& address = "x", const std::string& listener = "A") {
+    crowding.reset();
+    auto admission = limits->admit(listener, address, crowding);
+    if (!admission) return nullptr;
+    Member& member = members.emplace_back(std::move(admission));
+    member.admission->note_request(std::ssize(members));
+    member.admission->on_dismissal([&member] { member.is_dismissed = true; });
+    return &member;
+  }
+  // Whether the client is served. Connections that must close do so.
+  bool join(const std::string& name, bool is_essential = false, const std::string& address = "x") {
+    Member* member = connect(address);
+    const bool stays = member != nullptr && member->admission->introduce({name, name, is_essential});
+    for (Member& one : members)
+      if (one.is_dismissed || (&one == member && !stays)) one.admission.reset();
+    return stays;
+  }
+  int join_often(int times, const std::string& name, bool is_essential = false) {
+    int served = 0;
+    while (times-- > 0) served += join(name, is_essential) ? 1 : 0;
+    return served;
+  }
+  std::int64_t dismissed() const { return std::ranges::count(members, true, &Member::is_dismissed); }
+
+  std::shared_ptr<ConnectionLimits> limits;
+  std::deque<Member> members;
+  std::optional<Crowding> crowding;
+};
 
 TEST(ConnectionLimits, LimitsTotalPerListenerAndPerAddress) {
-  ConnectionLimits limits({.in_all = 4,
-                           .per_address = 2,
-                           .per_address_overrides = {{"10.0.0.9", 3}},
-                           .per_listener = {{"SMALL", 1}}});
-  EXPECT_EQ(limits.admit("A", "10.0.0.1"), Verdict::kAdmitted);
-  EXPECT_EQ(limits.admit("SMALL", "10.0.0.2"), Verdict::kAdmitted);
-  EXPECT_EQ(limits.admit("SMALL", "10.0.0.3"), Verdict::kTooManyOnListener);
-  EXPECT_EQ(limits.admit("A", "10.0.0.1"), Verdict::kAdmitted);
-  EXPECT_EQ(limits.admit("A", "10.0.0.1"), Verdict::kTooManyFromAddress);
-  EXPECT_EQ(limits.admit("A", "10.0.0.9"), Verdict::kAdmitted);
-  EXPECT_EQ(limits.admit("A", "10.0.0.9"), Verdict::kTooMany);
-  limits.release("A", "10.0.0.1");
-  limits.release("SMALL", "10.0.0.2");
-  EXPECT_EQ(limits.admit("A", "10.0.0.9"), Verdict::kAdmitted);
-  EXPECT_EQ(limits.admit("A", "10.0.0.9"), Verdict::kAdmitted) << "the override allows three";
-  EXPECT_EQ(limits.count(), 4);
-  EXPECT_EQ(limits.count_from("10.0.0.9"), 3);
-  EXPECT_EQ(limits.count_from("10.0.0.2"), 0);
+  Crowd crowd({.in_all = 4,
+               .per_address = 2,
+               .per_address_overrides = {{"10.0.0.9", 3}},
+               .per_listener = {{"SMALL", 1}}});
+  EXPECT_TRUE(crowd.connect("10.0.0.1"));
+  EXPECT_TRUE(crowd.connect("10.0.0.2", "SMALL"));
+  EXPECT_FALSE(crowd.connect("10.0.0.3", "SMALL"));
+  EXPECT_EQ(crowd.crowding->limit, Limit::kOfListener);
+  EXPECT_TRUE(crowd.connect("10.0.0.1"));
+  EXPECT_FALSE(crowd.connect("10.0.0.1"));
+  EXPECT_EQ(crowd.crowding->limit, Limit::kOfAddress);
+  EXPECT_TRUE(crowd.connect("10.0.0.9"));
+  EXPECT_FALSE(crowd.connect("10.0.0.9"));
+  EXPECT_EQ(crowd.crowding->limit, Limit::kInAll);
+  crowd.members[0].admission.reset();
+  crowd.members[1].admission.reset();
+  EXPECT_TRUE(crowd.connect("10.0.0.9"));
+  EXPECT_TRUE(crowd.connect("10.0.0.9")) << "the override allows three";
+  EXPECT_EQ(crowd.limits->count(), 4);
+  EXPECT_EQ(crowd.limits->count_from("10.0.0.9"), 3);
+  EXPECT_EQ(crowd.limits->count_from("10.0.0.2"), 0);
 }
 
 TEST(ConnectionLimits, NewLimitsApplyToNewConnections) {
-  ConnectionLimits limits;
-  EXPECT_EQ(limits.admit("A", "x"), Verdict::kAdmitted);
-  EXPECT_EQ(limits.admit("A", "x"), Verdict::kAdmitted);
-  limits.set({.in_all = 1});
-  EXPECT_EQ(limits.admit("A", "x"), Verdict::kTooMany);
-  EXPECT_EQ(limits.count(), 2);
+  Crowd crowd({});
+  EXPECT_EQ(crowd.join_often(2, "app"), 2);
+  crowd.limits->set({.in_all = 1});
+  EXPECT_FALSE(crowd.connect());
+  EXPECT_EQ(crowd.limits->count(), 2);
+}
+
+TEST(ConnectionLimits, ALeakGivesItsIdlestConnectionsToOthers) {
+  Crowd crowd({.descriptors = 10, .guests = 2});
+  EXPECT_EQ(crowd.join_often(20, "leak"), 10);
+  EXPECT_EQ(crowd.crowding->limit, Limit::kOpenFiles);
+  EXPECT_EQ(crowd.crowding->client_id, "leak");
+  EXPECT_EQ(crowd.crowding->connections, 10);
+  crowd.members[0].admission->note_request(1000);
+  EXPECT_TRUE(crowd.join("app"));
+  EXPECT_TRUE(crowd.members[1].is_dismissed);
+  EXPECT_EQ(crowd.join_often(20, "app"), 4) << "up to an equal share";
+  EXPECT_FALSE(crowd.join("leak"));
+  EXPECT_EQ(crowd.limits->count(), 10);
+}
+
+TEST(ConnectionLimits, OnlyEssentialClientsDisplaceEqualOnes) {
+  Crowd crowd({.in_all = 2, .guests = 2});
+  EXPECT_TRUE(crowd.join("one") && crowd.join("two"));
+  EXPECT_FALSE(crowd.join("three"));
+  EXPECT_EQ(crowd.join_often(3, "node", true), 3) << "the last one as a guest";
+  EXPECT_FALSE(crowd.join("one"));
+  EXPECT_EQ(crowd.dismissed(), 2);
+}
+
+TEST(ConnectionLimits, ALeakOfEssentialClientsIsALeak) {
+  Crowd crowd({.in_all = 30, .guests = 2});
+  EXPECT_TRUE(crowd.join("app"));
+  EXPECT_EQ(crowd.join_often(50, "admin", true), 29);
+  EXPECT_TRUE(crowd.join("other"));
+  EXPECT_FALSE(crowd.members[0].is_dismissed);
+}
+
+TEST(ConnectionLimits, AnAddressAtItsLimitDisplacesOnlyItsOwnConnections) {
+  Crowd crowd({.per_address = 2, .per_address_overrides = {{"large", 9}, {"banned", 0}}, .guests = 2});
+  for (int count = 0; count < 5; ++count) EXPECT_TRUE(crowd.join("app", false, "large"));
+  EXPECT_EQ(crowd.join_often(3, "leak"), 2);
+  EXPECT_FALSE(crowd.join("app"));
+  EXPECT_TRUE(crowd.join("node", true));
+  EXPECT_EQ(crowd.limits->count_from("large"), 5);
+  EXPECT_EQ(crowd.limits->count_from("x"), 2);
+  EXPECT_FALSE(crowd.connect("banned"));
+}
+
+TEST(ConnectionLimits, SilentGuestsDisplaceThoseOfTheirOwnAddressAndAreBounded) {
+  Crowd crowd({.in_all = 1, .guests = 3});
+  crowd.connect();
+  Crowd::Member* node = crowd.connect("node");
+  while (crowd.connect() != nullptr) ASSERT_LE(crowd.members.size(), 7u);
+  EXPECT_EQ(crowd.dismissed(), 3);
+  EXPECT_TRUE(node->admission->is_stranger());
+  EXPECT_TRUE(node->admission->introduce({"node", "node", true}));
+}
+
+TEST(ConnectionLimits, TheCommonRateSparesTheListenersOfNodes) {
+  ConnectionLimits limits({.creations_per_second = 1, .of_nodes = {"CONTROLLER"}});
+  EXPECT_EQ(limits.delay_before_accept_ms("CONTROLLER", 1), 0);
+  EXPECT_EQ(limits.delay_before_accept_ms("A", 1), 0);
+  EXPECT_GT(limits.delay_before_accept_ms("A", 1), 0);
+  EXPECT_EQ(limits.delay_before_accept_ms("CONTROLLER", 1), 0);
 }
 
 TEST(ConnectionLimits, CreationRateDelaysConnections) {

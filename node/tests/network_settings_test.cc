@@ -40,7 +40,9 @@ TEST(ConnectionLimits, IncludeLimitsPerAddress) {
                      {"max.connections.per.ip.overrides", "127.0.0.1:200, ::1:7"}});
   const auto limits = connection_limits(test.layers);
   EXPECT_EQ(limits.in_all, 10);
-  EXPECT_EQ(connection_limits(test.layers, 7).in_all, 7) << "limited by the open files";
+  const auto few = connection_limits(test.layers, 320);
+  EXPECT_EQ(few.guests, 20);
+  EXPECT_EQ(few.descriptors, 280) << "guests and closing connections need descriptors, too";
   EXPECT_EQ(limits.per_address, 5);
   EXPECT_THAT(limits.per_address_overrides,
               testing::UnorderedElementsAre(testing::Pair("127.0.0.1", 200), testing::Pair("::1", 7)));
@@ -59,7 +61,7 @@ TEST(ConnectionLimits, StoredLimitOfZeroMeansNoLimit) {
       broker::ConfigTexts{{"max.connections", "0"}, {"listener.name.external.max.connections", "0"}});
   const broker::ConfigLayers layers(registry, nullptr, stored, nullptr);
   const auto limits = connection_limits(layers, 500);
-  EXPECT_EQ(limits.in_all, 500);
+  EXPECT_GT(limits.in_all, 500);
   EXPECT_THAT(limits.per_listener, testing::IsEmpty());
 }
 

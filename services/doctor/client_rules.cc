@@ -184,6 +184,17 @@ Finding fenced_producer(const ClientEvent& event, std::span<const ClientEvent> e
           .is_note = !goes_on};
 }
 
+Finding hoarding_client(const ClientEvent& event) {
+  return {
+      .check = "connection-limit",
+      .summary = concat("The connections of a node have reached ", event.detail, "."),
+      .evidence = concat("This client holds the most: ", counted(event.number, "connection"), " on listener ",
+                         event.subject, ". Further ones are refused, or replace those that are idle."),
+      .cure = concat("If that is more than the application needs, restart it, and let it reuse or close its "
+                     "producers, consumers and admin clients. Otherwise raise ",
+                     event.detail, ".")};
+}
+
 bool is_cured(const ClientEvent& event, const std::map<std::string, std::int64_t>& size_limits) {
   if (event.kind != Kind::kRefusedRecords) return false;
   const auto limit = size_limits.find(event.subject);
@@ -200,6 +211,7 @@ bool has_passed_between_nodes(const ClientEvent& event, std::int64_t now_ms) {
 
 std::optional<Finding> finding_of_mistake(const ClientEvent& event, std::span<const ClientEvent> events) {
   if (event.kind == Kind::kFencedProducer) return fenced_producer(event, events);
+  if (event.kind == Kind::kConnectionLimit) return hoarding_client(event);
   if (event.kind == Kind::kRefusedMember) return refused_member(event);
   if (event.kind == Kind::kDeniedTopic || event.kind == Kind::kDeniedGroup ||
       event.kind == Kind::kDeniedTransaction)
