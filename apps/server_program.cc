@@ -63,6 +63,15 @@ bool await_end_of_node(const node::Server& server, StopSignals& signals,
   return false;
 }
 
+// An exit would only make a restart policy start the node again.
+End idle_after_removal(node::Server& server, const std::string& reason, StopSignals& signals) {
+  server.retire(reason);
+  signals.started();
+  raft_server_logger.warn(reason, ". Until it is stopped, this process serves nothing");
+  for (bool is_signal = false; !is_signal;) is_signal = signals.wait();
+  return End::kSignal;
+}
+
 std::size_t count_items(const node::ServerConfig& config, const char* key) {
   const auto found = config.texts.find(key);
   return found == config.texts.end() ? 0 : split(found->second, ',').size();
@@ -129,6 +138,7 @@ Result<End, std::string> run_node(node::ServerConfig config, const node::Server:
   });
   if (!done) {
     withdraw();
+    if (server.is_removed()) return idle_after_removal(server, done.error(), signals);
     const bool lacks_controller =
         stack && (done.error().contains("No controller") || done.error().contains("cannot register"));
     return unexpected(done.error() + (lacks_controller ? stack->advice() : ""));
@@ -143,7 +153,7 @@ Result<End, std::string> run_node(node::ServerConfig config, const node::Server:
   const std::string conflict = server.trouble();
   if (!leaves) raft_server_logger.info("Terminating: clean shutdown begins");
   withdraw();
-  server.stop();
+  server.stop_or_halt();
   if (!leaves) return End::kSignal;
   // A node that knows no other controller would found a cluster again.
   if (!use->has_happened() && (stack || count_items(config, "controller.quorum.bootstrap.servers") > 1)) {

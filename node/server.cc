@@ -9,12 +9,14 @@
 #include "broker/configs/tiering_checks.h"
 #include "broker/node_client_id.h"
 #include "broker/options/all_options.h"
+#include "common/contains.h"
 #include "common/logging.h"
 #include "common/monitoring/process_metrics.h"
 #include "common/settings/config_providers.h"
 #include "common/strings/text.h"
 #include "dispatch/faults/injector.h"
 #include "node/health/health_watch.h"
+#include "node/health/stop_guard.h"
 #include "node/health_answers.h"
 #include "node/listener_security.h"
 #include "node/network_settings.h"
@@ -326,6 +328,24 @@ std::vector<std::string> Server::addresses() const {
        {http_->admin_addresses(), http_->registry_addresses(), http_->rest_proxy_addresses()})
     addresses.insert(addresses.end(), more.begin(), more.end());
   return addresses;
+}
+
+void Server::retire(const std::string& reason) {
+  http_->explain_start(std::make_shared<const std::string>(reason));
+  for (const auto& listener : listeners_) listener->stop(std::chrono::milliseconds(0));
+  node_->stop();
+}
+
+void Server::stop_or_halt() {
+  const storage::LogManager& logs = node_->parts().logs;
+  std::vector<std::string> online = logs.directories();
+  if (!contains(online, logs.metadata_directory())) online.push_back(logs.metadata_directory());
+  for (const std::string& offline : logs.log_dirs().offline_paths()) std::erase(online, offline);
+  const StopGuard guard(*files_, std::move(online), [] {
+    halt(concat("The clean shutdown is given up, because a disk has not answered for ", kHungFileCallSeconds,
+                " s. Check the disks; the next start recovers as after a crash"));
+  });
+  stop();
 }
 
 void Server::stop() {

@@ -79,6 +79,12 @@ class Server {
   Result<void, std::string> apply(const Seed& seed, bool expects_brokers);
   // Shuts down cleanly. Idempotent.
   void stop();
+  // The same for a server that has started. Ends the process like a crash if a disk hangs meanwhile.
+  void stop_or_halt();
+  // As Node::is_removed, also after start() has failed.
+  bool is_removed() const { return node_ && node_->is_removed(); }
+  // After start() has failed for that reason: stops all but the HTTP endpoint, which gives the reason.
+  void retire(const std::string& reason);
 
   // The listener addresses with the actual ports: "PLAINTEXT://0.0.0.0:9092", "http://...".
   std::vector<std::string> addresses() const;

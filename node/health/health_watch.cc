@@ -48,9 +48,7 @@ void HealthWatch::stop() {
 std::string HealthWatch::trouble() const {
   const MutexLock lock(mutex_);
   if (trouble_) return *trouble_;
-  const auto now = std::chrono::steady_clock::now();
-  const bool hangs = now - files_.oldest_call().value_or(now) >= std::chrono::seconds(kHungFileCallSeconds);
-  return hangs ? "The node cannot work, because its disk hangs." : "";
+  return files_.hangs() ? "The node cannot work, because its disk hangs." : "";
 }
 
 int HealthWatch::check_threads() {
@@ -65,7 +63,7 @@ int HealthWatch::check_threads() {
   return longest;
 }
 
-// Does what a producer waits for. Errors do not matter here, because the logs find full and failed disks.
+// Does what a producer waits for.
 void HealthWatch::probe() {
   const bool is_broker = node_.metadata().get()->broker(node_.node_id()) != nullptr;
   const bool syncs = !is_broker || broker::flushes_in_groups(*node_.parts().configs.layers());
@@ -75,14 +73,7 @@ void HealthWatch::probe() {
   for (const std::string& directory :
        is_broker ? logs.directories() : std::vector{logs.metadata_directory()}) {
     if (contains(offline, directory)) continue;  // It may hang, but no client waits for it.
-    const std::string path = storage::join_path(directory, "barnabas.probe");
-    const auto began = std::chrono::steady_clock::now();
-    if (const auto file = files_.open(path, storage::OpenMode::kCreate);
-        file && (*file)->write_at(0, Buffer(1)) && syncs)
-      (void)(*file)->sync_data();
-    const auto taken = std::chrono::steady_clock::now() - began;
-    longest_ms = std::max<std::int64_t>(longest_ms, taken / std::chrono::milliseconds(1));
-    (void)files_.remove_file(path);
+    longest_ms = std::max<std::int64_t>(longest_ms, files_.probe(directory, syncs).count());
   }
   probe_ms_ = static_cast<std::int32_t>(std::min<std::int64_t>(longest_ms, INT32_MAX));
   probe_waits_ = 0;

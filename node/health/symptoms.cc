@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "controller/vitals.h"
+#include "node/health/timed_file_system.h"
 
 namespace barnabas::node {
 namespace {

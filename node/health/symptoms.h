@@ -7,9 +7,6 @@
 
 namespace barnabas::node {
 
-// A file call may sync a whole segment, so it gets more time than a probe.
-inline constexpr int kHungFileCallSeconds = 30;
-
 // Takes one sample a second, and has no clock: a process that stands still takes no samples, so that time
 // does not count. Used by one thread at a time.
 class Symptoms {

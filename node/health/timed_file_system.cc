@@ -82,6 +82,22 @@ std::optional<TimedFileSystem::Time> TimedFileSystem::oldest_call() const {
   return oldest == Time::max() ? std::nullopt : std::optional(oldest);
 }
 
+bool TimedFileSystem::hangs() const {
+  const Time now = std::chrono::steady_clock::now();
+  return now - oldest_call().value_or(now) >= std::chrono::seconds(kHungFileCallSeconds);
+}
+
+std::chrono::milliseconds TimedFileSystem::probe(Path directory, bool syncs) {
+  const std::string path = storage::join_path(directory, "barnabas.probe");
+  const Time began = std::chrono::steady_clock::now();
+  if (const auto file = open(path, storage::OpenMode::kCreate);
+      file && (*file)->write_at(0, Buffer(1)) && syncs)
+    (void)(*file)->sync_data();
+  const auto taken = std::chrono::steady_clock::now() - began;
+  (void)remove_file(path);
+  return std::chrono::duration_cast<std::chrono::milliseconds>(taken);
+}
+
 bool TimedFileSystem::take_slow_call() {
   const auto oldest = oldest_call();
   return had_slow_call_.exchange(false) || (oldest && is_slow_since(*oldest));

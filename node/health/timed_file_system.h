@@ -10,6 +10,9 @@
 
 namespace barnabas::node {
 
+// A file call may sync a whole segment, so it gets more time than a probe.
+inline constexpr int kHungFileCallSeconds = 30;
+
 // Passes all calls to another file system, and times those that read or change files. That takes no lock.
 // Thread-safe; must outlive the last call of its files.
 class TimedFileSystem final : public storage::FileSystem {
@@ -23,6 +26,11 @@ class TimedFileSystem final : public storage::FileSystem {
 
   // When the oldest running call began.
   std::optional<Time> oldest_call() const;
+  // Whether a call has run for kHungFileCallSeconds.
+  bool hangs() const;
+  // Writes a byte to a file in the directory, and removes it. Returns the time without the removal. Errors do
+  // not matter here, because the logs find full and failed disks.
+  std::chrono::milliseconds probe(Path directory, bool syncs);
   // Whether a slow call is running, or has ended since the last question.
   bool take_slow_call();
 
