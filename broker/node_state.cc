@@ -12,7 +12,8 @@ void add_node_state(const SharedParts& node, const Access& access,
                     protocol::DescribeClusterResponse& response) {
   const auto image = node.metadata.get();
   response.software_version = client::own_version();
-  response.knows_controller = image->controller_id() >= 0;
+  response.quorum_outage = node.quorum_contact.outage();
+  response.knows_controller = image->controller_id() >= 0 && response.quorum_outage.empty();
   for (security::CertificateTerm& term : node.environment.certificates->terms()) {
     auto& added = response.certificates.emplace_back();
     added.use = std::move(term.use);

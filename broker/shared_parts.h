@@ -10,6 +10,7 @@
 #include "broker/authorization.h"
 #include "broker/client_quotas.h"
 #include "broker/cluster/counted_servers.h"
+#include "broker/cluster/quorum_contact.h"
 #include "broker/configs/listeners.h"
 #include "broker/configs/live_configs.h"
 #include "broker/metadata_cache.h"
@@ -85,6 +86,7 @@ struct SharedParts {
   dispatch::RequestLog request_log;
   RequestMetrics request_metrics;
   QuorumTraffic quorum_traffic;
+  QuorumContact quorum_contact;
   ClientQuotas client_quotas;
   ClientMetrics client_metrics;
   ClientSoftware client_software;

@@ -124,6 +124,7 @@ Result<void, std::string> HttpServices::open_admin() {
   if (auto chosen = choose_schemas(); !chosen) return chosen;
   const auto layers = parts_.configs.layers();
   const Node& node = parts_.node;
+  start_.outage = [&node] { return node.parts().quorum_contact.outage(); };
   const auto backup = own_backup(node);
   service_ = std::make_shared<services::Service>(services::ServiceParts{
       .sender = node.own_client(),

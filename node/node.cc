@@ -94,6 +94,7 @@ Result<void, std::string> Node::start_metadata(const QuorumPlace& place) {
     serve_controllers();
     // With a full disk, its own controller does not learn who leads.
     controller_->controller().describe_quorum([this](const controller::QuorumDescription& quorum) {
+      shared_.quorum_contact.set_voters(quorum.nodes);
       for (const controller::Voter& voter : quorum.nodes)
         if (!voter.endpoints.empty())
           add_controller({voter.endpoints.front().host, voter.endpoints.front().port});
@@ -103,7 +104,7 @@ Result<void, std::string> Node::start_metadata(const QuorumPlace& place) {
   // Without an id on a controller, because fetches of a voter confirm that its log is on disk.
   return broker_->remote()->follow(
       {place.controls ? -1 : node_id(), shared_.logs.metadata_directory_id(), cluster_id(),
-       shared_.environment.clock,
+       shared_.environment.clock, shared_.quorum_contact,
        [this, &files](const controller::MetadataImage& image) {
          return broker::is_of_other_history(image, node_id(), files, shared_.logs.directories());
        }},

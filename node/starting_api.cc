@@ -9,7 +9,8 @@ namespace barnabas::node {
 
 http::Response StartState::refusal(std::string_view path) const {
   const auto why = wait.load();
-  const std::string reason = why ? *why + "." : "The broker is starting.";
+  std::string reason = why ? *why + "." : outage();
+  if (reason.empty()) reason = "The broker is starting.";
   http::Response response = http::error_response(503, reason);
   if (path.starts_with("/readyz"))
     response.body = concat(R"({"ready":false,"reason":)", json::print(reason), "}");

@@ -135,9 +135,14 @@ void MetadataFollower::fetch() {
         if (response) return answered(to, mark, fetched_metadata(*response));
         if (response.error().kind == client::Error::Kind::kStopped) return;
         lease_until_ms_ = INT64_MIN;  // a broker without a connection may be fenced at once
+        note_contact(to, QuorumContact::Answer::kNone);
         location_.lost(to);
         fetch_after(kFetchRetryDelay);
       });
+}
+
+void MetadataFollower::note_contact(const client::Address& asked, QuorumContact::Answer answer) {
+  node_.contact.note(asked, answer, location_, node_.clock.monotonic_ms());
 }
 
 void MetadataFollower::note_leader(const controller::FetchedMetadata& answer) {
@@ -158,6 +163,8 @@ void MetadataFollower::doubt(const client::Address& leader) {
 
 void MetadataFollower::answered(const client::Address& from, const controller::HistoryMark& asked_for,
                                 controller::FetchedMetadata answer) {
+  using enum QuorumContact::Answer;
+  note_contact(from, answer.error == ErrorCode::kNone ? kOfLeader : kOfOther);
   if (answer.error != ErrorCode::kNone && answer.error != ErrorCode::kBrokerNotAvailable &&
       answer.leader_epoch < 0) {
     const std::string why = concat("The controller at ", from.to_string(),
@@ -263,6 +270,7 @@ void MetadataFollower::publish() {
   }
   const controller::ImageChanges changes = copy_.take_changes();
   note_controllers(changes);
+  node_.contact.set_voters(copy_.voters().voters());
   const std::int64_t last = copy_.applied_end() - 1;
   if (last > published_ || !changes.empty()) publisher_(copy_.image(), changes);
   const MutexLock lock(state_);

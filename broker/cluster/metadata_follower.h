@@ -11,6 +11,7 @@
 
 #include "broker/cluster/controller_location.h"
 #include "broker/cluster/counted_servers.h"
+#include "broker/cluster/quorum_contact.h"
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "controller/controller.h"
@@ -28,6 +29,7 @@ class MetadataFollower {
     Uuid directory_id;  // of the metadata directory
     std::string cluster_id;
     const Clock& clock;
+    QuorumContact& contact;
     // Whether the node's data belongs to another history than this metadata. Asked until the first image is
     // published.
     std::function<bool(const controller::MetadataImage&)> is_foreign;
@@ -56,6 +58,7 @@ class MetadataFollower {
   // `asked_for` is not set in a fetch of new records.
   void answered(const client::Address& from, const controller::HistoryMark& asked_for,
                 controller::FetchedMetadata answer);
+  void note_contact(const client::Address& asked, QuorumContact::Answer answer);
   void note_leader(const controller::FetchedMetadata& answer);
   void doubt(const client::Address& leader);
   void take(const controller::FetchedMetadata& answer);

@@ -116,6 +116,7 @@ Rewritten rewrite_response(ApiKey key, std::int16_t version, ByteView frame, con
             response.full_directories.clear();
             response.moves.clear();
             response.needlessly_throttled.clear();
+            response.quorum_outage.clear();
             response.differences.clear();
             response.store_problems.clear();
             response.led_partitions.clear();

@@ -24,6 +24,11 @@ Json Job::fail(ClusterError error) {
   return {};
 }
 
+void Job::require_controller() {
+  if (std::string outage = service.node ? service.node->quorum_outage() : ""; !outage.empty())
+    fail({ClusterError::Kind::kRetriable, std::move(outage)});
+}
+
 void Job::fail_in(const TopicPartition& partition, ClusterError error) {
   error.message = concat("Partition ", partition, ": ", error.message);
   fail(std::move(error));

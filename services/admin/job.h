@@ -73,6 +73,9 @@ class Job : public Call {
   }
   bool sees(ResourceType type, std::string_view name) const { return rights.sees(type, name); }
 
+  // Fails at once, with the cause, if this node knows that no controller would answer.
+  void require_controller();
+
   // Call before the first change. Until then, a job is repeated while a leader or coordinator moves.
   void begin_change() { is_repeatable_ = is_repeatable_ && failed(); }
   bool is_repeatable() const { return is_repeatable_; }

@@ -76,6 +76,14 @@ void identify_cluster(Job& job) {
   if (asked != job.cluster.name) job.not_found(concat("Cluster ", asked, " cannot be found."));
 }
 
+// Without a controller, nothing changes and no dead leader is replaced, which explains most timeouts.
+ClusterError with_outage(ClusterError error, const Service& service) {
+  const std::string outage = service.node ? service.node->quorum_outage() : "";
+  if (error.kind == ClusterError::Kind::kRetriable && !error.message.starts_with(outage))
+    error.message = concat(outage, " ", error.message);
+  return error;
+}
+
 void run_row(const Row& row, const Call& call, Requester& requester, Responder responder) {
   for (Requester brief = requester.within(kUntilCoordinated);;) {
     Job job(call, requester);
@@ -88,7 +96,8 @@ void run_row(const Row& row, const Call& call, Requester& requester, Responder r
     }
     const ClusterError error = job.error();
     const bool passes = cluster::is_moving(error) || cluster::is(error, ErrorCode::kCoordinatorNotAvailable);
-    if (!passes || !job.is_repeatable() || !brief.pause()) return responder.send(response_of(error));
+    if (!passes || !job.is_repeatable() || !brief.pause())
+      return responder.send(response_of(with_outage(error, call.service)));
   }
 }
 

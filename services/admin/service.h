@@ -51,6 +51,8 @@ class Node {
   virtual ClusterInfo cluster() const = 0;
   // Why the node is not ready, as a sentence; empty if it is.
   virtual std::string trouble() const = 0;
+  // Why it has had no active controller for a while, and what to do; empty if it has one.
+  virtual std::string quorum_outage() const = 0;
   // What a ready node still has to copy after its start, as a sentence; empty from then on.
   virtual std::string backlog() const = 0;
   virtual std::future<std::vector<OpenConnection>> connections() const = 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <thread>
 
 #include "client/admin/cleanup_hold.h"
 #include "common/clock.h"
@@ -36,8 +37,17 @@ std::map<std::string, std::int64_t> setting_of(Job& job, const std::vector<Confi
   return values;
 }
 
+// A single broker that has lost the controllers is fenced by them, and so has another finding.
+std::string quorum_outage(const Job& job, const Examination& known) {
+  if (job.service.node != nullptr) return job.service.node->quorum_outage();
+  const auto& nodes = known.observed.nodes;
+  const auto has_none = [](const auto& one) { return one.second.quorum_outage.empty(); };
+  return nodes.empty() || std::ranges::any_of(nodes, has_none) ? "" : nodes.begin()->second.quorum_outage;
+}
+
 // Without a quorum the request gets no response, and outside a node it would block a connection.
 Findings check_controllers(Job& job, const Examination& known) {
+  if (const std::string outage = quorum_outage(job, known); !outage.empty()) return {lost_quorum(outage)};
   const Node* node = job.service.node.get();
   const auto& nodes = known.observed.nodes;
   const bool has_quorum = !nodes.empty() && std::ranges::all_of(nodes, [](const auto& one) {
@@ -50,29 +60,38 @@ Findings check_controllers(Job& job, const Examination& known) {
              .summary = concat("Node ", node->id(), " is not ready."),
              .evidence = std::move(trouble),
              .cure = "Read the node's log. A cluster needs a majority of its controllers.",
-             .causes = {{.check = "unreached-address"}, {.check = "dead-broker", .broker_id = node->id()}}}};
+             .causes = {{.check = "unreached-address"},
+                        {.check = "silent-broker"},
+                        {.check = "dead-broker", .broker_id = node->id()}}}};
   const auto quorum =
       cluster::quorum_of(job.requester.within(std::chrono::seconds(1)).call(client::describe_quorum()));
   if (!quorum) return {};  // during an election
   return dead_controllers(*quorum, ids_of(known.dead), ids_of(known.running));
 }
 
-Findings check_brokers(Job&, const Examination& known) {
+// The brokers that are known to run after the doctor has failed to reach some.
+std::set<std::int32_t> living_brokers(Job& job, const Examination& known) {
+  // One of them has listed the brokers, at its bootstrap address.
+  if (job.service.node == nullptr && known.observed.failures.size() == known.running.size())
+    return ids_of(known.running);
+  if (!quorum_outage(job, known).empty()) return {};
+  // The last fetch of a dead node waits at the controller for half a second, and counts for that long.
+  constexpr std::int64_t kFetchedWithinMs = 700;
+  std::this_thread::sleep_for(std::chrono::milliseconds(2 * kFetchedWithinMs));
+  const auto quorum = cluster::quorum_of(job.requester.call(client::describe_quorum()));
+  return quorum ? fetching_nodes(*quorum, kFetchedWithinMs) : std::set<std::int32_t>();
+}
+
+Findings check_brokers(Job& job, const Examination& known) {
   Findings findings;
   for (const auto& [broker, address] : known.dead)
     findings.push_back(dead_broker(broker, address, known.topics));
+  std::optional<std::set<std::int32_t>> living;
   for (const auto& [broker, error] : known.observed.failures) {
     const auto address = known.running.find(broker);
     if (error.kind == client::Error::Kind::kRefused || address == known.running.end()) continue;
-    findings.push_back(
-        {.check = "unreached-address",
-         .is_error = true,
-         .summary = concat("Broker ", broker, " does not respond at its advertised address."),
-         .evidence = concat("The cluster sends clients to ", address->second.host, ":", address->second.port,
-                            ". The doctor's request there failed: ", ClusterError(error).message),
-         .cure = "Check that the broker runs. If it does, put an address into its advertised.listeners that "
-                 "clients can reach.",
-         .broker_id = broker});
+    if (!living) living = living_brokers(job, known);
+    findings.push_back(unreached_broker(broker, address->second, error, living->contains(broker)));
   }
   add(findings, missed_addresses(known.observed.events, known.now_ms));
   return findings;
@@ -238,11 +257,16 @@ Findings check_partitions(Job& job, const Examination& known) {
   return findings;
 }
 
-constexpr Check kChecks[] = {{"brokers", check_brokers},       {"controllers", check_controllers},
-                             {"damaged files", check_damage},  {"replicas", check_replicas},
-                             {"clients", check_clients},       {"disks", check_disks},
-                             {"groups", check_groups},         {"transactions", check_transactions},
-                             {"partitions", check_partitions}, {"names", check_names},
+constexpr Check kChecks[] = {{"controllers", check_controllers},
+                             {"brokers", check_brokers},
+                             {"damaged files", check_damage},
+                             {"replicas", check_replicas},
+                             {"clients", check_clients},
+                             {"disks", check_disks},
+                             {"groups", check_groups},
+                             {"transactions", check_transactions},
+                             {"partitions", check_partitions},
+                             {"names", check_names},
                              {"upkeep", check_upkeep}};
 
 // Brokers before Kafka 4.0 do not list the fenced ones, but the topics name those that have replicas.

@@ -1,8 +1,10 @@
 // The doctor's route: runs the checks, and shows the user what that user may see.
+#include <future>
 #include <ranges>
 
 #include "common/strings/text.h"
 #include "services/admin/row.h"
+#include "services/admin/workers.h"
 #include "services/doctor/checks.h"
 
 namespace barnabas::services::doctor {
@@ -70,6 +72,29 @@ Json observed_nodes_json(const Examination& known) {
   return nodes;
 }
 
+// A silent node makes most checks wait for their timeout, so they then run side by side.
+Findings run_checks(const Job& job, const Examination& known, Json& unchecked) {
+  const bool is_whole = known.dead.empty() && known.observed.failures.empty();
+  if (!is_whole) Workers::step_aside();
+  const auto run = [&job, &known](const Check& check) {
+    Requester brief = job.requester.within(kCheckTimeout);
+    Job own(job, brief);
+    Findings findings = check.run(own, known);
+    return std::pair(std::move(findings), own.failed() ? std::optional(own.error().message) : std::nullopt);
+  };
+  std::vector<std::future<std::pair<Findings, std::optional<std::string>>>> runs;
+  for (const Check& check : all_checks())
+    runs.push_back(std::async(is_whole ? std::launch::deferred : std::launch::async | std::launch::deferred,
+                              run, check));
+  Findings all;
+  for (std::size_t i = 0; i < runs.size(); ++i) {
+    auto [findings, failure] = runs[i].get();
+    add(all, std::move(findings));
+    if (failure) unchecked.push_back({{"subject", all_checks()[i].subject}, {"reason", *failure}});
+  }
+  return all;
+}
+
 Json examine(Job& job) {
   const auto text = job.request.query_value("patience_seconds");
   const std::int64_t seconds = text ? parse_number<std::int64_t>(*text).value_or(0) : kPatienceSeconds;
@@ -77,14 +102,8 @@ Json examine(Job& job) {
     return job.refuse(concat("'patience_seconds' must be an integer from 1 to ", kMaxPatienceSeconds, "."));
   const Examination known = begin_examination(job, seconds * 1000);
   if (job.failed()) return {};
-  Findings all;
   Json unchecked = unasked_brokers(known);
-  for (const auto& [subject, check] : all_checks()) {
-    Requester brief = job.requester.within(kCheckTimeout);
-    Job own(job, brief);
-    add(all, check(own, known));
-    if (own.failed()) unchecked.push_back({{"subject", subject}, {"reason", own.error().message}});
-  }
+  Findings all = run_checks(job, known, unchecked);
   std::erase_if(all, [&](const Finding& finding) { return !may_see(job, finding); });
   Json list = Json::array();
   std::map<std::string_view, std::size_t> counts;

@@ -7,6 +7,7 @@
 #include "common/encoding/text_encoding.h"
 #include "common/strings/byte_amount.h"
 #include "common/strings/text.h"
+#include "services/admin/cluster/errors.h"
 #include "services/doctor/wording.h"
 
 namespace barnabas::services::doctor {
@@ -29,7 +30,7 @@ std::vector<Cause> causes_of_missing(const std::string& topic,
     if (!running.contains(broker)) continue;
     for (const char* check : {"damaged-replica", "offline-replica"})
       causes.push_back({.check = check, .topic = topic, .broker_id = broker});
-    for (const char* check : {"unreached-address", "lagging-broker"})
+    for (const char* check : {"unreached-address", "silent-broker", "lagging-broker"})
       causes.push_back({.check = check, .broker_id = broker});
   }
   return causes;
@@ -57,6 +58,47 @@ Finding dead_broker(std::int32_t broker_id, const std::optional<client::Address>
       .broker_id = broker_id};
 }
 
+Finding unreached_broker(std::int32_t broker_id, const client::Address& address, const client::Error& error,
+                         bool runs) {
+  const bool is_of_address = runs && error.kind == client::Error::Kind::kCannotConnect;
+  return {
+      .check = is_of_address ? "unreached-address" : "silent-broker",
+      .is_error = true,
+      .summary = concat("Broker ", broker_id,
+                        is_of_address ? " runs, but not at its advertised address." : " does not respond."),
+      .evidence = concat("The cluster sends clients to ", address.host, ":", address.port,
+                         ". The doctor's request there failed: ", ClusterError(error).message),
+      .cure = is_of_address ? "Put an address into its advertised.listeners that clients can reach."
+              : runs        ? "The broker runs. Read its log, and check the network path to that address."
+                            : "Start the broker. If it runs, read its log.",
+      .broker_id = broker_id,
+      .causes = {{.check = "lost-quorum"}}};
+}
+
+Finding lost_quorum(std::string_view outage) {
+  const std::size_t end = std::min(outage.find(". "), outage.size());
+  return {.check = "lost-quorum",
+          .is_error = true,
+          .summary = std::string(outage.substr(0, end + 1)),
+          .evidence =
+              "No controller leads. Until one does, no topic or setting can change, and the partitions of "
+              "dead brokers get no new leader.",
+          .cure = std::string(outage.substr(std::min(end + 2, outage.size())))};
+}
+
+std::set<std::int32_t> fetching_nodes(const protocol::DescribeQuorumResponse::PartitionData& quorum,
+                                      std::int64_t within_ms) {
+  std::int64_t now_ms = INT64_MAX;
+  for (const auto& voter : quorum.current_voters)
+    if (voter.replica_id == quorum.leader_id && voter.last_fetch_timestamp >= 0)
+      now_ms = voter.last_fetch_timestamp;
+  std::set<std::int32_t> nodes;
+  for (const auto* members : {&quorum.current_voters, &quorum.observers})
+    for (const auto& one : *members)
+      if (one.last_fetch_timestamp >= now_ms - within_ms) nodes.insert(one.replica_id);
+  return nodes;
+}
+
 Findings dead_controllers(const protocol::DescribeQuorumResponse::PartitionData& quorum,
                           const std::set<std::int32_t>& dead, const std::set<std::int32_t>& running) {
   const std::size_t voters = quorum.current_voters.size();
@@ -76,7 +118,8 @@ Findings dead_controllers(const protocol::DescribeQuorumResponse::PartitionData&
                              : concat("Start the controller, or read its log. To remove it for good, run: "
                                       "barnabas nodes remove ",
                                       voter)),
-         .causes = {{.check = "unreached-address", .broker_id = voter}},
+         .causes = {{.check = "unreached-address", .broker_id = voter},
+                    {.check = "silent-broker", .broker_id = voter}},
          .is_note = runs});
   }
   return findings;
@@ -109,6 +152,7 @@ Findings ailing_brokers(const Findings& of_topics) {
          .broker_id = broker});
     if (lags)
       findings.back().causes = {{.check = "unreached-address", .broker_id = broker},
+                                {.check = "silent-broker", .broker_id = broker},
                                 {.check = "offline-directory", .broker_id = broker},
                                 {.check = "damaged-replica", .broker_id = broker}};
   }

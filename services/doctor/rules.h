@@ -23,6 +23,14 @@ namespace barnabas::services::doctor {
 // `address`: none if the cluster does not list its fenced brokers.
 Finding dead_broker(std::int32_t broker_id, const std::optional<client::Address>& address,
                     std::span<const Topic> topics);
+// `runs`: it is known to be alive.
+Finding unreached_broker(std::int32_t broker_id, const client::Address& address, const client::Error& error,
+                         bool runs);
+// `outage`: as Node::quorum_outage.
+Finding lost_quorum(std::string_view outage);
+// The leader, and the nodes that have fetched from it within this time.
+std::set<std::int32_t> fetching_nodes(const protocol::DescribeQuorumResponse::PartitionData& quorum,
+                                      std::int64_t within_ms);
 // The voters that do not follow their leader, except the `dead` brokers, which have their own finding.
 Findings dead_controllers(const protocol::DescribeQuorumResponse::PartitionData& quorum,
                           const std::set<std::int32_t>& dead, const std::set<std::int32_t>& running = {});

@@ -13,6 +13,7 @@ class NoCluster final : public client::Sender, public Node {
   std::int32_t id() const override { return 1; }
   ClusterInfo cluster() const override { return {"cluster-1", 1}; }
   std::string trouble() const override { return {}; }
+  std::string quorum_outage() const override { return {}; }
   std::string backlog() const override { return {}; }
   std::future<std::vector<OpenConnection>> connections() const override {
     std::promise<std::vector<OpenConnection>> none;

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
+#include "client/admin/cluster.h"
 #include "common/strings/byte_amount.h"
 #include "common/strings/letter_case.h"
 #include "tools/framework/print.h"
@@ -20,6 +21,24 @@ using client::NodeReport;
 constexpr int kExitNotYet = 3, kExitCanceled = 4;
 // How long a change may be stalled, or the cluster silent, before a command stops waiting.
 constexpr std::chrono::seconds kNodesPatience(60);
+
+// Only the active controller could answer, so a broker is asked why there is none.
+void require_controller(AdminClient& admin) {
+  const auto seen = admin.attempt(client::describe_cluster({.with_observations = true}));
+  if (seen && !seen->quorum_outage.empty()) refuse(seen->quorum_outage);
+}
+
+// The outage may also begin during the request.
+template <class T>
+T ask_controller(AdminClient& admin, client::AdminCall<T> wanted) {
+  require_controller(admin);
+  try {
+    return admin.call(std::move(wanted));
+  } catch (const Failure& failure) {
+    if (protocol::is_retriable(failure.code())) require_controller(admin);
+    throw;
+  }
+}
 
 // Asks for the state of the nodes again and again, also while the controller changes.
 class NodeWatch {
@@ -174,7 +193,7 @@ int run_node_change(const Call& call, NodeChange change) {
   if (call.has("throttle")) change.throttle = throttle_in(call.value("throttle"));
   AdminClient admin(call.admin());
   NodeWatch watch(call, admin);
-  const MovePlan plan = admin.call(client::change_nodes(change));
+  const MovePlan plan = ask_controller(admin, client::change_nodes(change));
   if (!call.wants_json()) {
     if (change.is_dry_run) print_planned_moves(plan);
     print_line("The plan has ", moves_text(plan.move_count, plan.bytes_to_copy), ".");
@@ -188,7 +207,7 @@ int run_node_change(const Call& call, NodeChange change) {
 
 int steer_node_changes(const Call& call, const NodeChange& change) {
   AdminClient admin(call.admin());
-  const MovePlan plan = admin.call(client::change_nodes(change));
+  const MovePlan plan = ask_controller(admin, client::change_nodes(change));
   if (!call.wants_json()) print_sentences(plan.notes);
   return print_change_outcome(call, plan, {"DONE", "Done."});
 }
@@ -196,7 +215,8 @@ int steer_node_changes(const Call& call, const NodeChange& change) {
 }  // namespace
 
 int nodes_status(const Call& call) {
-  const NodeReport report = AdminClient(call.admin()).call(client::describe_nodes());
+  AdminClient admin(call.admin());
+  const NodeReport report = ask_controller(admin, client::describe_nodes());
   if (call.wants_json()) {
     print_line(json::print(client::node_report_json(report)));
     return 0;
@@ -221,7 +241,7 @@ int nodes_safe_to_stop(const Call& call) {
   NodeWatch watch(call, admin);
   const bool waits = call.has("wait") || call.has("timeout");
   for (;;) {
-    const NodeReport report = waits ? watch.next() : admin.call(client::describe_nodes());
+    const NodeReport report = waits ? watch.next() : ask_controller(admin, client::describe_nodes());
     const auto own = std::ranges::find(report.nodes, id, &NodeReport::NodeStatus::node_id);
     if (own == report.nodes.end()) refuse(concat("the cluster has no node ", id));
     const bool is_safe = own->stop_risks.empty();

@@ -19,6 +19,7 @@ void add_observed_node(Observations& all, std::int32_t broker,
                        const protocol::DescribeClusterResponse& response) {
   ObservedNode& node = all.nodes[broker];
   node = {response.software_version, response.knows_controller, response.full_directories};
+  node.quorum_outage = response.quorum_outage;
   for (const auto& one : response.certificates)
     node.certificates.push_back({one.use, static_cast<security::CertificateTerm::Role>(one.role), one.subject,
                                  std::max<std::int64_t>(one.start_ms, 0),

@@ -52,6 +52,7 @@ struct ObservedNode {
   bool knows_controller = false;
   std::vector<std::string> full_directories = {};
   security::CertificateTerms certificates = {};
+  std::string quorum_outage = {};
 };
 
 struct Observations {

@@ -30,6 +30,8 @@ Json quorum_members(std::vector<protocol::DescribeQuorumResponse::ReplicaState> 
 }
 
 Json get_quorum(Job& job) {
+  job.require_controller();
+  if (job.failed()) return {};
   const auto quorum = job.take(cluster::quorum_of(job.requester.call(client::describe_quorum())));
   std::int64_t leader_end = -1;
   for (const auto& voter : quorum.current_voters)

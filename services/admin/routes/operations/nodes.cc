@@ -9,11 +9,13 @@ namespace {
 using client::NodeChange;
 
 Json show_node_report(Job& job) {
+  job.require_controller();
   return client::node_report_json(job.ask(client::describe_nodes()));
 }
 
 Json show_node_status(Job& job) {
   const std::int32_t id = job.number("node_id");
+  job.require_controller();
   return client::node_status_json(job.find(job.ask(client::describe_nodes()).nodes, id,
                                            &client::NodeReport::NodeStatus::node_id, "Node"));
 }
@@ -21,6 +23,7 @@ Json show_node_status(Job& job) {
 Json send_node_change(Job& job, NodeChange change) {
   change.is_dry_run = job.is_dry_run();
   change.throttle = job.body.integer("throttle", 0, NodeChange::kMaxThrottle).value_or(-1);
+  job.require_controller();
   job.begin_change();
   return client::move_plan_json(job.ask(client::change_nodes(change)));
 }

@@ -1,5 +1,5 @@
 // Health, plots, brokers, the quorum, and changes of the nodes.
-import { endpoint, optional, own, v3 } from "../lib/api.js";
+import { ApiError, endpoint, optional, own, v3 } from "../lib/api.js";
 import { h } from "../lib/dom.js";
 import { counted, integer, size, sum, UNKNOWN } from "../lib/format.js";
 import { nodesPart, planDialog, runningChanges } from "../lib/moves.js";
@@ -17,7 +17,8 @@ function health({ data, unchecked, omitted_count: omitted }) {
   const link = h("a", { href: href(["doctor"]) }, "Open the doctor");
   if (first) {
     const count = h("strong", "", `${counted(problems.length + omitted, "problem")}.`);
-    return notice(first.severity === "ERROR" ? "bad" : "warn", count, ` ${first.summary} `, link);
+    const cure = first.check === "lost-quorum" ? `${first.cure} ` : "";
+    return notice(first.severity === "ERROR" ? "bad" : "warn", count, ` ${first.summary} ${cure}`, link);
   }
   if (unchecked[0]) return notice("warn", h("strong", "", "Health unknown."), ` ${unchecked[0].reason} `, link);
   if (data[0])
@@ -27,11 +28,16 @@ function health({ data, unchecked, omitted_count: omitted }) {
 
 /** @param {Page} page */
 async function loadNodes(page) {
+  let isStale = false; // Without a controller, nobody fences a dead broker.
+  const askedQuorum = page.get(own("quorum")).catch((error) => {
+    isStale = error instanceof ApiError && error.status === 503;
+    throw error;
+  });
   /** @type {[List<Broker> | null, List<BrokerLogDirs> | null, Quorum | null, List<unknown> | null, List<unknown> | null]} */
   const [registered, dirs, quorum, topics, groups] = await Promise.all([
     optional(page.get(own("brokers"))),
     optional(page.get(own("log-dirs"))),
-    optional(page.get(own("quorum"))),
+    optional(askedQuorum),
     optional(page.get(own("topics"), { internal: false, page_size: 1 })),
     optional(page.get(own("groups"), { page_size: 1 })),
   ]);
@@ -46,7 +52,7 @@ async function loadNodes(page) {
       free: known ? sum(known.map((one) => one.usable_bytes)) : null,
     };
   });
-  return { brokers, quorum, topics: topics?.total_count ?? null, groups: groups?.total_count ?? null };
+  return { brokers, quorum, isStale, topics: topics?.total_count ?? null, groups: groups?.total_count ?? null };
 }
 
 /**
@@ -118,12 +124,17 @@ function balance(page, { nodes, changes }) {
 export function view(page) {
   const figures = h("div", { hidden: true });
   /** @param {Awaited<ReturnType<typeof loadNodes>>} nodes */
-  const show = ({ brokers, quorum, topics, groups }) => {
+  const show = ({ brokers, quorum, isStale, topics, groups }) => {
     const active = brokers.filter((one) => !one.is_fenced);
+    /** @param {Broker} row */
+    const state = (row) => {
+      if (row.is_fenced) return badge("Fenced", "bad");
+      return isStale ? badge("Unknown", "warn") : badge("Active", "good");
+    };
     figures.hidden = false;
     figures.replaceChildren(
       stats(
-        ["Active brokers", `${active.length} of ${brokers.length}`],
+        ["Active brokers", isStale ? UNKNOWN : `${active.length} of ${brokers.length}`],
         ["Topics", integer(topics)],
         ["Groups", integer(groups)],
         ["Replicas", integer(sum(active.map((one) => one.replicas)))],
@@ -135,7 +146,7 @@ export function view(page) {
         label: "Broker",
         cell: (row) => h("a", { href: href(["brokers", String(row.broker_id)]) }, `Broker ${row.broker_id}`),
       },
-      { label: "State", cell: (row) => (row.is_fenced ? badge("Fenced", "bad") : badge("Active", "good")) },
+      { label: "State", cell: state },
       { label: "Address", cell: (row) => (row.host === null ? UNKNOWN : h("code", "", `${row.host}:${row.port}`)) },
       { label: "Rack", cell: (row) => row.rack ?? UNKNOWN },
       { label: "Replicas", cell: (row) => integer(row.replicas), look: "number" },
