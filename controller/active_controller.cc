@@ -541,7 +541,7 @@ std::optional<std::int64_t> ActiveController::housekeep() {
     wait = std::min(wait.value_or(left), left);
   };
   if (quorum_.has_link() && !(quorum_.core().is_leader() && quorum_.is_only_voter())) {
-    quorum_.core().hold_back(has_stuck_thread_);
+    quorum_.core().hold_back(has_stuck_thread_ || quorum_.is_slow());
     quorum_.react(quorum_.core().tick(clock_.monotonic_ms()));
     resign_if_sick();
     follower_.fetch_from_leader();

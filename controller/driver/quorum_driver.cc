@@ -47,8 +47,7 @@ MetadataResult<void> QuorumDriver::perform(QuorumActions actions) {
   for (const QuorumAction& action : actions) {
     MetadataResult<void> done;
     if (const auto* store = std::get_if<StoreElectionState>(&action)) {
-      done = replica_.log().store_election_state(store->state, replica_.named_voters().kraft_version(),
-                                                 core_->voters());
+      done = store_election_state(store->state);
     } else if (const auto* change = std::get_if<AppendLeaderChange>(&action)) {
       done = append_leader_change(*change);
     } else if (const auto* advance = std::get_if<AdvanceHighWatermark>(&action)) {
@@ -72,6 +71,17 @@ MetadataResult<void> QuorumDriver::perform(QuorumActions actions) {
     if (!done) return done;
   }
   return {};
+}
+
+MetadataResult<void> QuorumDriver::store_election_state(const ElectionState& state) {
+  constexpr std::int64_t kCountsAsSlowMs = 60'000;
+  const std::int64_t began_ms = clock_.monotonic_ms();
+  auto done =
+      replica_.log().store_election_state(state, replica_.named_voters().kraft_version(), core_->voters());
+  const std::int64_t now_ms = clock_.monotonic_ms();
+  slow_until_ms_ =
+      now_ms - began_ms > config_.quorum_times.election_ms / 2 ? now_ms + kCountsAsSlowMs : INT64_MIN;
+  return done;
 }
 
 void QuorumDriver::react(QuorumActions actions) {

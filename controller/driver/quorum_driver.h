@@ -69,6 +69,8 @@ class QuorumDriver {
   // empty.
   bool has_caught_up() const { return has_caught_up_; }
   void note_caught_up() { has_caught_up_ = true; }
+  // Whether its disk has lately needed half an election's time for the election state.
+  bool is_slow() const { return clock_.monotonic_ms() < slow_until_ms_; }
   // Everything in the log is committed and replayed.
   bool is_settled() const;
 
@@ -119,6 +121,7 @@ class QuorumDriver {
     kFailed,           // memory and disk may differ; lasts until the next start
   };
 
+  MetadataResult<void> store_election_state(const ElectionState& state);
   MetadataResult<void> take_over();
   void step_down();
   MetadataResult<void> append_leader_change(const AppendLeaderChange& change);
@@ -145,6 +148,7 @@ class QuorumDriver {
   std::unique_ptr<QuorumCore> core_;
   std::atomic<State> state_ = State::kWorking;
   std::int64_t check_space_ms_ = 0;                  // monotonic
+  std::int64_t slow_until_ms_ = INT64_MIN;           // monotonic
   std::optional<std::int64_t> leaderless_since_ns_;  // monotonic
   bool has_caught_up_ = false;
   bool has_taken_over_ = false;     // after its election

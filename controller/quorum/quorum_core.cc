@@ -400,9 +400,11 @@ std::int64_t QuorumCore::last_heard_ms(std::int32_t voter) const {
 
 // Without a majority nothing can be committed, and another leader may exist already.
 void QuorumCore::check_majority(QuorumActions& actions) {
-  const std::int64_t oldest = now_ms_ - times_.fetch_ms * 3 / 2;
   const auto recent = std::ranges::count_if(voters_.voters(), [&](const Voter& voter) {
-    return voter.key.id == self_.id || last_heard_ms(voter.key.id) > oldest;
+    // The first batch of an epoch costs a follower the most writes.
+    const bool copies_first = !is_established() && heard_.contains(voter.key.id);
+    const std::int64_t allowed_ms = copies_first ? times_.fetch_ms * 3 : times_.fetch_ms * 3 / 2;
+    return voter.key.id == self_.id || last_heard_ms(voter.key.id) > now_ms_ - allowed_ms;
   });
   if (static_cast<std::size_t>(recent) >= voters_.majority()) return;
   role_ = Role::kResigned;
