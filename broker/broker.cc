@@ -636,7 +636,7 @@ void Broker::add_apis() {
   dispatch::ApiTable& own_apis = own_client_->apis() = apis_;
   add_own_api_versions(own_apis, metadata_);
   if (remote_) {
-    add_forwarded_apis(apis_, remote_->forwarding());
+    add_forwarded_apis(apis_, remote_->forwarding(), shared_.quorum_contact);
     add_own_change_apis(own_apis, remote_->forwarding());
     // From this node's metadata, so that topics can be listed without a controller.
     add_own_reassignment_list(

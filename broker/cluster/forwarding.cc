@@ -83,6 +83,20 @@ void add_token_api(dispatch::ApiTable& apis, ControllerClient& client) {
   });
 }
 
+// Kafka's clients expect to wait for a controller. Our doctor and console would then get no answer to the
+// later requests on their connection, which explain the outage.
+void add_quorum_api(dispatch::ApiTable& apis, ControllerClient& client, const QuorumContact& contact) {
+  apis.add<protocol::DescribeQuorumRequest, protocol::DescribeQuorumResponse>(
+      [&client, &contact](const dispatch::RequestContext& context, const protocol::DescribeQuorumRequest&,
+                          dispatch::Reply<protocol::DescribeQuorumResponse> reply) {
+        if (!context.client_id_or_empty().starts_with("barnabas-") || contact.outage().empty())
+          return forward(client, context, std::move(reply).take());
+        protocol::DescribeQuorumResponse response;
+        response.error_code = protocol::wire(protocol::ErrorCode::kNotLeaderOrFollower);
+        reply.send(response);
+      });
+}
+
 template <class Request, class Response>
 void ask_as_broker(ControllerClient& client, const dispatch::RequestContext& context, Request request,
                    dispatch::Reply<Response> reply) {
@@ -135,12 +149,13 @@ void add_own_reassignment_list(dispatch::ApiTable& apis, ControllerClient& clien
       });
 }
 
-void add_forwarded_apis(dispatch::ApiTable& apis, ControllerClient& client) {
+void add_forwarded_apis(dispatch::ApiTable& apis, ControllerClient& client, const QuorumContact& contact) {
   for (const dispatch::ApiFacts& facts : dispatch::facts_table::kRows)
-    if (facts.has_any(dispatch::kRelayed))
+    if (facts.has_any(dispatch::kRelayed) && facts.key != protocol::ApiKey::kDescribeQuorum)
       apis.relay(facts.key, [&client](const dispatch::RequestContext& context, dispatch::RawReply reply) {
         forward(client, context, std::move(reply));
       });
+  add_quorum_api(apis, client, contact);
   add_token_api<protocol::CreateDelegationTokenRequest, protocol::CreateDelegationTokenResponse>(apis,
                                                                                                  client);
   add_token_api<protocol::RenewDelegationTokenRequest, protocol::RenewDelegationTokenResponse>(apis, client);

@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "broker/cluster/controller_client.h"
+#include "broker/cluster/quorum_contact.h"
 #include "common/bytes.h"
 #include "dispatch/api_table.h"
 #include "protocol/messages/envelope_request.h"
@@ -16,8 +17,8 @@ namespace barnabas::broker {
 protocol::EnvelopeRequest envelope_of(const dispatch::ClientConnection& asker, ByteView request);
 
 // Adds the APIs that only the controller serves. It gets the client's request as it came, with the client's
-// name and address, and makes the response. `client` must outlive the table's last request.
-void add_forwarded_apis(dispatch::ApiTable& apis, ControllerClient& client);
+// name and address, and makes the response. The references outlive the table's last request.
+void add_forwarded_apis(dispatch::ApiTable& apis, ControllerClient& client, const QuorumContact& contact);
 
 // Adds the changes of topics and ACLs for requests of this node itself. They go to the controller without an
 // envelope, and so with the rights of the broker.

@@ -139,6 +139,9 @@ def test_a_lost_majority_is_the_first_thing_that_each_place_says(tmp_path):
         assert (first["summary"][:len(LOST)], first["cure"][:len(cure)]) == (LOST, cure)
         assert [one["check"] for one in first["consequences"]] == ["silent-broker"] * 2
         assert "advertised.listeners" not in json.dumps([first, others])
+        doctor = subprocess.run([PROGRAM, "doctor", "--bootstrap-server", last.address, "--watch", "1"],
+                                capture_output=True, text=True, timeout=30, check=False)
+        assert doctor.stdout.removeprefix("ERROR").lstrip().startswith(LOST), doctor
         status = command("nodes status", last)
         assert status.returncode == 1
         texts = [status.stderr.removeprefix("Error: "),
