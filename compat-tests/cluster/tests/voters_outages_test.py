@@ -163,7 +163,8 @@ def test_a_broker_names_its_dead_controller(tmp_path):
     with controller, broker:
         eventually("the broker is ready", lambda: readiness(broker) == "")
         controller.kill()
-        wait("it names the controller", lambda: f"Start node 1 ({controller.address})." in readiness(broker), 10)
+        cure = f"Start node 1 ({controller.address})."
+        wait("it names the controller", lambda: cure in readiness(broker), 10)
         status, answer = ask("POST", f"{own_url(endpoint(broker)).replace('/barnabas/v1/', '/v3/')}/topics",
                              {"topic_name": "orders"})
         assert (status, answer["message"][:len(LOST)]) == (503, LOST)

@@ -261,7 +261,7 @@ def test_dead_nodes_without_replicas(new_service):
     service.brokers.pop().kill()
     service.controllers.pop().kill()
     wait("both are found", lambda: [one["summary"] for one in findings(service.endpoints[:1])]
-         == ["Broker 3 is down.", "Controller 103 is down."], 60, 0.5)
+         == ["Controller 103 is down.", "Broker 3 is down."], 60, 0.5)
 
 
 def test_a_disk_that_fills(tmp_path):
