@@ -239,13 +239,12 @@ TEST(QuorumSimulationTest, AStuckControllerOfTwoResigns) {
   EXPECT_EQ(quorum.leaders(), std::vector{3 - first});
 }
 
-// A change of quorum-state is five operations, and so takes more than a second.
 TEST(QuorumSimulationTest, ASlowVoterAndAHealthyOneReplaceADeadLeader) {
   for (std::uint64_t seed = 1; seed <= 8; ++seed) {
-    Quorum quorum(seed);
+    Quorum quorum(seed, Quorum::Kind::kFixed, kNodes, Quorum::Log::kUsual);
     quorum.run(2'000);
     const std::int32_t first = settle(quorum);
-    quorum.slow_down(first % kNodes + 1, 250);
+    quorum.slow_down(first % kNodes + 1, 1'000);
     quorum.crash(first);
     for (int step = 0; step < 6 && quorum.acknowledged() < 2; ++step) {
       quorum.run(5'000);

@@ -390,15 +390,17 @@ TEST_F(Election, ALeaderKeepsVotersThatDownloadASnapshot) {
   win();
   core.tick(3'900);
   core.fetched_snapshot({3, {}});
-  EXPECT_FALSE(find<ChangeLeader>(core.tick(6'000)));
+  EXPECT_FALSE(find<ChangeLeader>(core.tick(9'000))) << "the first copy of an epoch gets twice the time";
   core.fetched_snapshot({9, {}});  // an observer
-  EXPECT_TRUE(find<ChangeLeader>(core.tick(7'000)));
+  EXPECT_TRUE(find<ChangeLeader>(core.tick(10'000)));
 }
 
 TEST_F(Election, ALeaderWithoutFollowersResigns) {
   core.start();
   win();
-  core.fetched({2, {}}, 5, 0);
+  core.appended(7);
+  core.flushed(7);
+  core.fetched({2, {}}, 7, 0);
   EXPECT_FALSE(find<ChangeLeader>(core.tick(3'900)));
   EXPECT_EQ(find<ChangeLeader>(core.tick(4'100))->leader_id, -1);
   EXPECT_FALSE(core.is_leader());

@@ -32,8 +32,10 @@ class Quorum : Arbiter {
  public:
   // With kArbitrated, the log names the voters and there is an arbiter, as in a stack with ZooKeeper.
   enum class Kind : std::uint8_t { kFixed, kArbitrated };
-  explicit Quorum(std::uint64_t seed, Kind kind = Kind::kFixed, std::int32_t nodes = kNodes)
-      : random_(seeded_random(seed)), kind_(kind), members_(kNodes) {
+  enum class Log : std::uint8_t { kTiny, kUsual };
+  explicit Quorum(std::uint64_t seed, Kind kind = Kind::kFixed, std::int32_t nodes = kNodes,
+                  Log log = Log::kTiny)
+      : random_(seeded_random(seed)), kind_(kind), log_(log), members_(kNodes) {
     while (size_ < nodes) add_node();
   }
 
@@ -48,9 +50,10 @@ class Quorum : Arbiter {
     at(id).files->set_capacity(is_full ? 0 : INT64_MAX);
   }
   void stick_thread(std::int32_t id) { at(id).node->active->set_stuck_thread(true); }
-  // Each change of a file blocks the node's controller for this time.
+  // Each write blocks the node's controller for this time.
   void slow_down(std::int32_t id, std::int64_t ms) {
-    at(id).files->set_trace([&member = at(id), ms](const std::string&) {
+    at(id).files->set_trace([&member = at(id), ms](const std::string& operation) {
+      if (!operation.starts_with("write")) return;
       member.node->clock.advance_ms(ms);
       member.busy_ms += ms;
     });
@@ -337,9 +340,11 @@ class Quorum : Arbiter {
     node.config.on_disk_failure = [&member](const std::string& reason) { member.disk_failure = reason; };
     node.config.directory_id = Uuid::reserved(static_cast<std::uint8_t>(200 + id + 10 * member.lost_disks));
     // Small enough for snapshots to replace the log of a node that was down.
-    node.config.snapshot_after_bytes = 1'500;
-    node.config.retention_bytes = 2'000;
-    node.config.segment_bytes = 1'000;
+    if (log_ == Log::kTiny) {
+      node.config.snapshot_after_bytes = 1'500;
+      node.config.retention_bytes = 2'000;
+      node.config.segment_bytes = 1'000;
+    }
     node.config.settings.session_timeout_ms = 3'600'000;  // the broker sends no heartbeats
     std::vector<Voter> voters;
     for (std::int32_t other = 1; other <= kNodes; ++other) voters.emplace_back().key.id = other;
@@ -412,6 +417,7 @@ class Quorum : Arbiter {
 
   const std::unique_ptr<Random> random_;
   const Kind kind_;
+  const Log log_;
   std::int32_t size_ = 0;
   ArbiterState arbiter_;
   int arbiter_version_ = 0;
