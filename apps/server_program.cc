@@ -12,6 +12,7 @@
 #include "broker/options/all_options.h"
 #include "common/logging.h"
 #include "common/strings/joined.h"
+#include "common/strings/letter_case.h"
 #include "common/strings/text.h"
 #include "controller/node_notes.h"
 #include "node/address_report.h"
@@ -48,19 +49,37 @@ bool needs_other_machines(const std::pair<std::string, std::string>& setting) {
          (key == "process.roles" && !value.contains("controller"));
 }
 
-enum class End : std::uint8_t { kSignal, kLeftCluster };
+constexpr const char* kRejoinSetting = "barnabas.removed.rejoin";
 
-// Returns whether the node has met another cluster, and must serve no further client.
-bool await_end_of_node(const node::Server& server, StopSignals& signals,
-                       const std::atomic<bool>& is_misplaced) {
+enum class End : std::uint8_t { kSignal, kLeftCluster, kRemoved, kEmptied };
+
+bool rejoins(const node::ServerConfig& config) {
+  const auto found = config.texts.find(kRejoinSetting);
+  return found != config.texts.end() && lower_case(trim(found->second)) == "true";
+}
+
+// kLeftCluster means that the node has met another cluster, and must serve no further client.
+End await_end_of_node(const node::Server& server, StopSignals& signals,
+                      const std::atomic<bool>& is_misplaced) {
   while (!signals.wait()) {
     if (server.node().is_removed()) {
       raft_server_logger.warn(controller::removed_node_text(server.node().node_id()));
-      break;
+      return End::kRemoved;
     }
-    if (is_misplaced) return true;
+    if (is_misplaced) return End::kLeftCluster;
   }
-  return false;
+  return End::kSignal;
+}
+
+// A removal ends only after other nodes have all replicas.
+Result<End, std::string> empty_after_removal(node::Server& server, const node::ServerConfig& config,
+                                             storage::FileSystem& files) {
+  server.stop();
+  raft_server_logger.warn("This node was removed from the cluster. Because of ", kRejoinSetting,
+                          ", it erases its data and joins as a new node");
+  if (auto erased = node::erase_cluster(files, node::log_directory_paths(config.texts)); !erased)
+    return unexpected(erased.error());
+  return End::kEmptied;
 }
 
 // An exit would only make a restart policy start the node again.
@@ -138,6 +157,7 @@ Result<End, std::string> run_node(node::ServerConfig config, const node::Server:
   });
   if (!done) {
     withdraw();
+    if (server.is_removed() && rejoins(config)) return empty_after_removal(server, config, *machine.files);
     if (server.is_removed()) return idle_after_removal(server, done.error(), signals);
     const bool lacks_controller =
         stack && (done.error().contains("No controller") || done.error().contains("cannot register"));
@@ -149,12 +169,12 @@ Result<End, std::string> run_node(node::ServerConfig config, const node::Server:
     withdraw();
     return unexpected(published.error());
   }
-  const bool leaves = await_end_of_node(server, signals, is_misplaced);
+  const End end = await_end_of_node(server, signals, is_misplaced);
   const std::string conflict = server.trouble();
-  if (!leaves) raft_server_logger.info("Terminating: clean shutdown begins");
+  if (end != End::kLeftCluster) raft_server_logger.info("Terminating: clean shutdown begins");
   withdraw();
   server.stop_or_halt();
-  if (!leaves) return End::kSignal;
+  if (end != End::kLeftCluster) return end;
   // A node that knows no other controller would found a cluster again.
   if (!use->has_happened() && (stack || count_items(config, "controller.quorum.bootstrap.servers") > 1)) {
     raft_server_logger.warn(conflict, ". This node holds no data, and starts again to join that cluster");
@@ -242,9 +262,11 @@ int run_server(const node::ConfigSources& sources, const node::Server::Prepare& 
   auto end = wants_test_controls(config->texts)
                  ? run_with_controls(*config, *seed, prepare, signals, began_ns)
                  : run_node(*config, fill, on_wait, signals, began_ns);
-  while (end == End::kLeftCluster) {
+  while (end == End::kLeftCluster || end == End::kEmptied || (end == End::kRemoved && rejoins(*config))) {
     signals.starts_again();
-    if (config->stack) config->stack->has_met_other_cluster = true;
+    // After an exit, a restart policy would undo the removal at once. So this process idles instead.
+    if (end == End::kRemoved) config->texts.erase(kRejoinSetting);
+    if (end == End::kLeftCluster && config->stack) config->stack->has_met_other_cluster = true;
     end = run_node(*config, fill, on_wait, signals, clock.monotonic_ns());
   }
   if (!end) {

@@ -63,6 +63,7 @@ spec:
             - | # the first three pods are the voters, and further ones are only brokers
               if [ "${POD##*-}" -ge 3 ]; then
                 export KAFKA_PROCESS_ROLES=broker KAFKA_LISTENERS="${KAFKA_LISTENERS%,CONTROLLER:*}"
+                export KAFKA_BARNABAS_REMOVED_REJOIN=true # a pod that is added again finds its old volume
               fi
               exec barnabas container
           env:

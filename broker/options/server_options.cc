@@ -67,6 +67,8 @@ constexpr Option kServerOptions[] = {
      "Time without a request after which a consumer of the REST Proxy expires."},
     {"barnabas.rest.listeners", kList, "", list_of(""), kReadOnly, kActs,
      "Addresses of the REST Proxy in this broker, such as http://0.0.0.0:8082; empty for no proxy."},
+    {"barnabas.removed.rejoin", kBoolean, "false", any_value(), kReadOnly, kActs,
+     "Whether a removed node idles, and at its next start erases its data and joins as a new node."},
     {"barnabas.test.controls", kBoolean, "false", any_value(), kReadOnly, kActs,
      "Whether the holder of the HTTP token can erase all data and inject faults; turns off syncs to disk."},
     {"config.providers", kList, "", list_of(""), kClusterWide, kActs,

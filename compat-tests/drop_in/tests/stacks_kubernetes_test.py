@@ -1,10 +1,12 @@
 """StatefulSets, imitated with Docker. --manifest FILE adds one, such as a chart that Helm has rendered."""
+import re
+
 import pytest
 
 from drop_in.docker import docker
 from drop_in.kubernetes import Manifest, Pod
 from harness.broker import ROOT
-from harness.waiting import wait
+from harness.waiting import throughout, wait
 
 pytestmark = pytest.mark.xdist_group("fixed-ports")
 CHART = ROOT / "compat-tests/drop_in/chart.yaml"
@@ -63,10 +65,35 @@ def test_pods_keep_records_through_a_rolling_restart(containers, tmp_path, path)
     assert read == "0\n1\n2\n"
 
 
-def test_our_manifest_takes_a_fourth_pod(containers, tmp_path):
+def nodes(pod, *words):
+    return docker("exec", pod.container, "barnabas", "nodes", *words, "--bootstrap-server", "localhost:9092")
+
+
+@pytest.mark.parametrize("first", ["remove", "scale"])
+def test_our_manifest_goes_from_four_pods_to_three_and_back(containers, tmp_path, first):
     manifest = Manifest(ROOT / "docker/kubernetes.yaml")
     pods = [Pod(containers, manifest, manifest.of_kind("StatefulSet")[0], one, tmp_path) for one in range(4)]
+    last = pods[3]
+
+    def brokers():
+        return re.findall(r"^(\d) +(\w+)", nodes(pods[0], "status"), re.MULTILINE)
+
     for pod in pods:
         pod.start()
+    docker("update", "--restart=always", last.container)  # as the kubelet does
     wait("all probes pass", lambda: all(pod.passes_probes() for pod in pods), 60)
-    assert "Created" in tool(pods[3], "kafka-topics --create --topic wide --replication-factor 4")
+    tool(pods[0], "kafka-topics --create --topic kept --replica-assignment 3:0:1")
+    tool(pods[0], "kafka-console-producer --topic kept --sync", b"before\n")
+    if first == "scale":
+        last.delete()
+    nodes(pods[0], "remove", "3")
+    throughout("it stays removed", lambda: brokers() == [(str(one), "up") for one in range(3)], 5)
+    last.delete()
+    tool(pods[0], "kafka-console-producer --topic kept --sync", b"between\n")
+
+    last.start()  # A StatefulSet keeps the volume of a pod that it has deleted.
+    wait("its probes pass", last.passes_probes, 30)
+    assert brokers() == [(str(one), "up") for one in range(4)]
+    tool(last, "kafka-topics --create --topic wide --replication-factor 4")
+    read = tool(last, "kafka-console-consumer --topic kept --from-beginning --max-messages 2")
+    assert read == "before\nbetween\n"
