@@ -28,9 +28,13 @@ class OwnBackup final : public services::Backup {
   std::vector<std::string> restore(const services::RestoreRequest& request, const Print& print) override {
     const auto id = cluster();
     if (!id) return {"This cluster has no backup yet. Check that barnabas.backup.interval.ms is set."};
-    RestoreChoice choice{.topics = {request.topic}, .cluster = concat(*id), .at_ms = request.at_ms};
+    RestoreChoice choice{.topics = {request.topic},
+                         .cluster = concat(*id),
+                         .at_ms = request.at_ms,
+                         .allows_fewer_replicas = request.allows_fewer_replicas,
+                         .is_dry_run = request.is_dry_run};
     if (request.target != request.topic) choice.new_name = request.target;
-    const auto sender = request.is_dry_run ? nullptr : node_.own_client();
+    const auto sender = node_.own_client();
     return node::restore(*store_, sender.get(), choice, print);
   }
 

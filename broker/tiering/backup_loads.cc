@@ -67,10 +67,11 @@ class LeaderLoad {
     // Before lead_after(), which holds up changes of the metadata.
     auto led = log.flusher().flush();
     const std::int64_t end = log.log_end_offset();
-    const std::int64_t next = is_own() ? parts_.read_offsets.next_offset(partition_.name(), end) : 0;
+    const std::int64_t next =
+        is_own() ? parts_.read_offsets.next_offset(partition_.name(), end, end > own_end_) : 0;
     if (led && !parts_.is_running) return storage::unavailable("The broker stops");
     if (led) led = partition_.lead_after(load_.leader_epoch, std::nullopt, next);
-    if (!led || next == 0) return as_store_result(led);
+    if (!led || next <= own_end_) return as_store_result(led);
     // A power loss must not bring the mark of the download back.
     (void)log.files().sync_directory(log.directory());
     backup_loads_logger.warn(
@@ -100,6 +101,9 @@ class LeaderLoad {
   TieringParts& parts_;
   const BackupLoad& load_;
   Partition& partition_ = *load_.partition;
+  // A follower whose leader has deleted all records has an empty log, too, but lacks nothing.
+  const std::int64_t own_end_ =
+      partition_.log().tiering().is_loading() ? 0 : partition_.log().log_end_offset();
   storage::LogDownload download_{parts_.store, partition_.log(),
                                  [this](storage::LogDownload::Change change) { return guard(change); }};
 };

@@ -171,6 +171,11 @@ void ClusterBackup::send_report() {
 }
 
 void ClusterBackup::take_stock(const storage::KeeperNote& note) {
+  // The note of another broker may be older than a jump of the clock in this round.
+  const std::int64_t before_ms = std::exchange(stock_wall_ms_, parts_.clock.wall_ms());
+  if (stock_wall_ms_ < before_ms - storage::kMostClockErrorMs)
+    parts_.steady_since_ms = parts_.clock.monotonic_ms();
+  if (!note.doubts_clock) parts_.trusted_wall_ms = before_ms;
   if (has_failed_ && keeping_) return;
   std::string cause = "It waits for the leader of __remote_log_metadata-0, which writes the points";
   if (shares_->is_enrolled() && note.has_records == parts_.has_backup()) {

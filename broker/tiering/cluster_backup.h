@@ -54,6 +54,7 @@ class ClusterBackup {
   Uuid cluster_;
   std::optional<BackupShares> shares_;
   std::optional<BackupKeeping> keeping_;
+  std::int64_t stock_wall_ms_ = 0;  // of the last take_stock()
   // For each Report::news that no point has wholly, the start of the last round that had it.
   std::map<std::int64_t, std::int64_t> looked_ms_;
   std::int64_t sent_report_ = -1;

@@ -24,7 +24,7 @@ storage::PublishSegments publisher_of(TieringParts& parts, const storage::Remote
 storage::StoreResult<bool> delete_some_with_topic(TieringParts& parts, const storage::RemotePartition& name,
                                                   bool is_final) {
   const auto remote = parts.segments.log_of(name);
-  auto garbage = remote->garbage(INT64_MAX, INT64_MAX, parts.released_ms());
+  auto garbage = remote->garbage(INT64_MAX, INT64_MAX, parts.released());
   if (garbage.empty() && remote->size() > 0) return false;  // The history of the backup needs them.
   if (auto done = await_newest_image(parts); !done) return unexpected(done.error());
   if (parts.shared.metadata.get()->topic(name.topic_id)) return false;
@@ -92,11 +92,11 @@ storage::StoreResult<bool> LeaderTasks::delete_some() {
     if (auto done = uploader_.remove_late_objects(); !done) return unexpected(done.error());
     late_objects_ms_ = parts_.clock.monotonic_ms();
   }
-  if (uploader_.garbage(log, parts_.released_ms()).empty() && (log.config()->is_tiered || has_removed_state_))
+  if (uploader_.garbage(log, parts_.released()).empty() && (log.config()->is_tiered || has_removed_state_))
     return false;
   if (auto done = await_newest_image(parts_); !done) return unexpected(done.error());
   log.tiering().drop_unwanted_remote_part();
-  auto garbage = uploader_.garbage(log, parts_.released_ms());
+  auto garbage = uploader_.garbage(log, parts_.released());
   if (!is_current()) return false;
   // The new log start must be durable first.
   if (auto done = log.inventory().store(); !done) return storage::unavailable(done.error().message);

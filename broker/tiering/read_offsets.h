@@ -18,18 +18,20 @@ class ReadOffsets {
   ReadOffsets(const SharedParts& shared, client::Sender& sender, const std::atomic<bool>& is_running)
       : shared_(shared), sender_(sender), is_running_(is_running) {}
 
-  // The least offset for the next record of a log of which the store has all before `end`. If a group cannot
-  // be asked, it is so far ahead that none can have got there.
-  std::int64_t next_offset(const TopicPartition& partition, std::int64_t end);
+  // The least offset for the next record of a log of which the store has all before `end`. After a certain
+  // loss, it is beyond the reach of the groups that cannot be asked. Otherwise the log is mostly a healthy,
+  // empty one.
+  std::int64_t next_offset(const TopicPartition& partition, std::int64_t end, bool is_loss_certain);
 
  private:
   struct Survey {
     std::map<TopicPartition, std::int64_t> highest;
     std::set<TopicPartition> shared;  // Share groups also settle records beyond their offsets.
-    bool is_complete = false;
+    Result<void, client::Error> outcome = {};
+    bool is_patient = false;  // It has waited for the coordinators without a leader.
   };
-  // False if a broker has not answered.
-  bool ask(const client::Requester& requester, Survey& survey) const;
+  Result<void, client::Error> ask(const client::Requester& requester, Survey& survey) const;
+  Survey take_survey(bool is_patient) const;
 
   const SharedParts& shared_;
   client::Sender& sender_;

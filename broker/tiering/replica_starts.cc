@@ -74,13 +74,14 @@ storage::StoreResult<void> start_leader(TieringParts& parts, Partition& partitio
     past = storage::newest_prefix(parts.store, *remote);
   if (!past) return unexpected(past.error());
   if (*past) (*past)->start = std::max((*past)->start, end);
-  const std::int64_t stored = *past ? (*past)->end : end;
-  const std::int64_t next =
-      *past || replaces_lost_replica ? parts.read_offsets.next_offset(partition.name(), stored) : end;
+  const std::int64_t stored = std::max(end, *past ? (*past)->end : 0);
+  const std::int64_t next = *past || replaces_lost_replica
+                                ? parts.read_offsets.next_offset(partition.name(), stored, stored > end)
+                                : end;
   if (!parts.is_running) return storage::unavailable("The broker stops");
   if (auto done = partition.lead_after(leader_epoch, *past, next); !done)
     return storage::unavailable(done.error().message);
-  if (*past || next > end)
+  if (next > end)
     replica_starts_logger.warn(
         "The log of ", partition.name(),
         " was empty, and continues after the records in the object store. Any records from offset ", stored,

@@ -5,6 +5,7 @@
 
 #include "common/hashing/digest.h"
 #include "common/strings/text.h"
+#include "storage/backup/points.h"
 
 namespace barnabas::broker {
 namespace {
@@ -50,12 +51,16 @@ std::int64_t TieringParts::grace_ms() const {
       10 * (has_backup() ? backup_interval_ms : setting("remote.log.manager.task.interval.ms")), 600'000);
 }
 
-std::int64_t TieringParts::released_ms() const {
-  if (!has_backup()) return INT64_MAX;
+storage::Released TieringParts::released() const {
+  if (!has_backup()) return {};
+  const std::int64_t now_ms = clock.monotonic_ms();
+  if (now_ms - started_ms < grace_ms()) return {INT64_MIN};
   // The point after the deletion takes the place of the one before it only after some time.
-  return clock.monotonic_ms() - started_ms < grace_ms()
-             ? INT64_MIN
-             : clock.wall_ms() - 4 * backup_interval_ms - history_ms;
+  const std::int64_t kept_ms = 4 * backup_interval_ms + history_ms;
+  return {trusted_wall_ms - kept_ms,
+          now_ms - steady_since_ms > kept_ms
+              ? std::max<std::int64_t>(trusted_wall_ms, clock.wall_ms()) + storage::kMostClockErrorMs
+              : INT64_MAX};
 }
 
 storage::StoreClaim::Claimant TieringParts::claimant() const {

@@ -34,8 +34,8 @@ struct TieringParts {
   bool has_backup() const { return backup_interval_ms > 0; }
   // No history is deleted for so long after a start, so that a wrong setting can be corrected.
   std::int64_t grace_ms() const;
-  // No kept point needs the remote segments whose deletion has begun by this time of the wall clock.
-  std::int64_t released_ms() const;
+  // No kept point needs the remote segments whose deletion has begun at these times of the wall clock.
+  storage::Released released() const;
   // This broker, as the store's heartbeats describe it. Blocks.
   storage::StoreClaim::Claimant claimant() const;
   // By the last look at the store. Nullopt before the first one.
@@ -65,6 +65,9 @@ struct TieringParts {
   storage::FencedStore store{*shared.environment.object_store, identity, claim, [this] { return cluster(); }};
   StoreHealth health{clock, partitions};
   std::atomic<bool> is_running = false;
+  // A recent time of the wall clock that the backup's keeper has not doubted since.
+  std::atomic<std::int64_t> trusted_wall_ms = 0;
+  std::atomic<std::int64_t> steady_since_ms = started_ms;  // The wall clock has not gone back since.
   ReadOffsets read_offsets{shared, sender, is_running};
   mutable Mutex mutex;
   std::map<Uuid, bool> ownership GUARDED_BY(mutex);

@@ -226,8 +226,8 @@ class BackupChooser {
       throw RestoreFailure("The store has the backups of several clusters. Choose one with --cluster:" +
                            list);
     if (fitting.empty() && choice_.cluster && !is_allowed(own_) && choice_.topics.size() <= 1)
-      throw RestoreFailure(
-          concat("The store has no backup ", *choice_.cluster, " with topics to restore.", list));
+      throw RestoreFailure(concat("The store has no backup ", *choice_.cluster, " with topics to restore",
+                                  choice_.at_ms ? " at that time. See barnabas storage points." : ".", list));
     return fitting.empty() ? Uuid() : fitting.front();
   }
 

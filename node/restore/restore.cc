@@ -45,9 +45,10 @@ class RestoreRun {
 
   void run() {
     refuse_name_prefix(client_);
-    if (takes_over() && !plan_.topics.empty()) check_writable();
+    if (takes_over() && !plan_.topics.empty() && !choice_.is_dry_run) check_writable();
     for (PlannedTopic& topic : plan_.topics)
       plan_.try_for(topic, [&] { topic.way == Way::kRefill ? refill(topic) : create(topic); });
+    if (choice_.is_dry_run) return;
     own_untiered_topics();
     for (PlannedTopic& topic : plan_.topics)
       if (topic.way != Way::kRefill) plan_.try_for(topic, [&] { begin_loading(topic); });
@@ -131,6 +132,7 @@ class RestoreRun {
       replicas.resize(std::min(replicas.size(), static_cast<std::size_t>(*topic.wanted.replication_factor)));
       lost.insert(name);
     }
+    if (choice_.is_dry_run) return;
     for (const auto& entry : client_.call(client::alter_reassignments(moves))) restored_value(entry.second);
     client_.repeat([&]() -> storage::StoreResult<void> {
       for (const auto& [name, outcome] :
@@ -204,8 +206,9 @@ class RestoreRun {
         if (end > 0)
           throw RestoreFailure(concat("The cluster has another topic with the name ", name,
                                       ". Delete it first, or restore beside it with --as."));
-        client_.call(client::delete_topics({name}));
+        if (!choice_.is_dry_run) client_.call(client::delete_topics({name}));
       }
+      if (choice_.is_dry_run) return {};
       const auto created = client_.attempt(client::create_topic(topic.wanted));
       if (!created && created.error().code == protocol::ErrorCode::kTopicAlreadyExists)
         return storage::unavailable(created.error().to_string());

@@ -20,6 +20,7 @@ struct RestoreChoice {
   bool is_drill = false;
   bool allows_fewer_replicas = false;
   bool is_forced = false;
+  bool is_dry_run = false;  // It stops before the first change of the cluster.
 };
 
 // Gets whole sentences, on the caller's thread.

@@ -502,7 +502,7 @@ constexpr SchemaRow kSchemas[] = {
      true},
     {"RestoreRequest",
      "A topic, the time of its state, and its new name. Without at, it returns as it last was.",
-     "topic:string! at:scalar? as:string? dry_run:boolean"},
+     "topic:string! at:scalar? as:string? fewer_replicas:boolean dry_run:boolean"},
     {"RestoreData", "A restore. Its state is RUNNING, DONE or FAILED.", kOfRestore},
     {"Restore", "A restore. Its state is RUNNING, DONE or FAILED.", kOfRestore, true},
     {"Restores", "Restores, the newest first.", "data:RestoreData[]!", true},

@@ -41,6 +41,7 @@ struct RestoreRequest {
   std::string target;  // the name that it gets, which may be the same
   std::optional<std::int64_t> at_ms = {};
   bool is_dry_run = false;
+  bool allows_fewer_replicas = false;
 
   bool operator==(const RestoreRequest&) const = default;
 };

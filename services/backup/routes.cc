@@ -103,6 +103,7 @@ Json start_restore(Job& job) {
   request.target = job.body.text("as").value_or(request.topic);
   request.at_ms = backup_time(job, job.body.scalar("at"));
   request.is_dry_run = job.is_dry_run();
+  request.allows_fewer_replicas = job.body.boolean("fewer_replicas").value_or(false);
   for (const std::string& name : {request.topic, request.target})
     if (name.empty() || name.size() > 249) job.refuse("The name of a topic must have 1 to 249 characters.");
   job.require(kReadTopic, request.topic);
@@ -151,8 +152,8 @@ Rows backup_rows() {
           {{"at", "string", "Shows the last point up to this time; by default the newest."},
            {"limit", "integer", "How many points, spread over the history: 100 by default, 2 to 10,000."}}),
       Row("POST", "/barnabas/v1/backup/restores", "startRestore",
-          "Starts to restore a topic from the backup; dry_run only reads the backup.",
-          Right{Operation::kAlter}, start_restore, "Restore", "RestoreRequest", {}, {.status = 202}),
+          "Starts to restore a topic from the backup; dry_run only checks it.", Right{Operation::kAlter},
+          start_restore, "Restore", "RestoreRequest", {}, {.status = 202}),
       Row("GET", "/barnabas/v1/backup/restores", "listRestores", "The latest restores of this node.",
           Right{Operation::kAlter}, list_restores, "Restores"),
       Row("GET", "/barnabas/v1/backup/restores/{restore_id}", "getRestore",

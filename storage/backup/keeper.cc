@@ -17,6 +17,7 @@ constexpr std::size_t kMaxBackupCuts = 8;
 }  // namespace
 
 StoreResult<void> Keeper::open(FunctionRef<StoreResult<void>()> confirm) {
+  watch_clock();
   if (is_open_) {
     // Another store may have taken the place of this one.
     std::array<std::uint8_t, 1> byte{};
@@ -266,14 +267,24 @@ void Keeper::distrust_clock(std::int64_t age_ms) {
                clock_.monotonic_ms() - age_ms + std::min(settings_.history_ms, kLongestCollectionPauseMs));
 }
 
-bool Keeper::trusts_clock() {
+void Keeper::watch_clock() {
   const std::int64_t lead_ms = clock_.wall_ms() - clock_.monotonic_ms();
   if (lead_ms - std::exchange(clock_lead_ms_, lead_ms) > settings_.history_ms) distrust_clock(0);
+}
+
+bool Keeper::trusts_clock() {
+  watch_clock();
   return clock_.monotonic_ms() >= trusted_from_ms_;
 }
 
 KeeperNote Keeper::note() const {
-  KeeperNote note{name_.term, ticket_, settings_.interval_ms > 0, saved_, {}, {}};
+  KeeperNote note{name_.term,
+                  ticket_,
+                  settings_.interval_ms > 0,
+                  saved_,
+                  {},
+                  {},
+                  clock_.monotonic_ms() < trusted_from_ms_};
   for (const auto& [broker, member] : draft_.members)
     note.members[broker] = {member.writer, saved_included_.contains(broker) ? saved_included_.at(broker) : 0};
   if (!cuts_.empty()) note.awaited = awaited_by(cuts_.front());

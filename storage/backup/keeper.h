@@ -78,6 +78,7 @@ class Keeper {
   void complete(const Cut& cut);
   void mark_late();
   void touch();
+  void watch_clock();
   void distrust_clock(std::int64_t age_ms);
 
   ObjectStore& store_;

@@ -46,10 +46,11 @@ struct KeeperNote {
   std::optional<PointName> point;  // the newest
   std::map<std::int32_t, Member> members;
   std::optional<PartitionById> awaited;  // It holds up the commits.
+  bool doubts_clock = false;             // Nothing expires meanwhile.
 
   static constexpr std::string_view kKey = "keeper";
   static auto fields(auto& it) {
-    return std::tie(it.term, it.ticket, it.has_records, it.point, it.members, it.awaited);
+    return std::tie(it.term, it.ticket, it.has_records, it.point, it.members, it.awaited, it.doubts_clock);
   }
   bool operator==(const KeeperNote&) const = default;
 };

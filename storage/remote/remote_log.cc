@@ -106,12 +106,12 @@ std::size_t RemoteLog::size() const {
 }
 
 std::vector<RemoteSegment> RemoteLog::garbage(std::int64_t start, std::int64_t copied_end,
-                                              std::int64_t released_ms) const {
+                                              Released released) const {
   const MutexLock lock(mutex_);
   std::vector<RemoteSegment> found;
   for (const RemoteSegment* segment : unfinished_)
     if (found.size() < kMaxGarbage &&
-        (segment->state == SegmentState::kDeleting ? segment->deleting_ms <= released_ms
+        (segment->state == SegmentState::kDeleting ? released.has(segment->deleting_ms)
                                                    : segment->end <= std::max(start, copied_end)))
       found.push_back(*segment);
   for (const RemoteSegment* segment : copied_) {

@@ -13,6 +13,13 @@
 
 namespace barnabas::storage {
 
+// The times at which a deletion may have begun, so that it can end now.
+struct Released {
+  std::int64_t until_ms = INT64_MAX;
+  std::int64_t from_ms = INT64_MAX;  // These are of a clock that has run ahead.
+  bool has(std::int64_t time_ms) const { return time_ms <= until_ms || time_ms >= from_ms; }
+};
+
 // Segments of different leaders may overlap, and after an unclean election some have other records than the
 // log. The chain is a choice of copied segments that agree with the log's epochs, in the order of their
 // offsets. It is kept between calls, so the work follows what has changed. Thread-safe; does no I/O.
@@ -29,10 +36,10 @@ class RemoteLog {
   void note_no_aborts(const Uuid& id);
   SegmentState state_of(const Uuid& id) const;
   std::size_t size() const;
-  // Up to 100 segments to delete: those whose deletion has begun by `released_ms`, copies that end at or
+  // Up to 100 segments to delete: those whose deletion is `released`, copies that end at or
   // below `start`, and unfinished ones that end at or below `copied_end`.
   std::vector<RemoteSegment> garbage(std::int64_t start, std::int64_t copied_end,
-                                     std::int64_t released_ms = INT64_MAX) const;
+                                     Released released = {}) const;
   // Returns, once, the latest segments that were deleted before their copy was finished.
   std::vector<RemoteSegment> take_abandoned();
   // The copied segments with this offset, also outside the chain; the latest epoch first.

@@ -147,11 +147,11 @@ StoreResult<void> Uploader::upload(Log& log, const CleaningView& view, std::size
 
 // An unfinished copy of a former leader may still be finished, and replicas would then rely on it. So it
 // stays until other segments have its offsets.
-std::vector<RemoteSegment> Uploader::garbage(const Log& log, std::int64_t released_ms) const {
-  if (!log.config()->is_tiered) return remote_->garbage(INT64_MAX, INT64_MAX, released_ms);
+std::vector<RemoteSegment> Uploader::garbage(const Log& log, Released released) const {
+  if (!log.config()->is_tiered) return remote_->garbage(INT64_MAX, INT64_MAX, released);
   align(*remote_, log);
   const std::int64_t start = log.log_start_offset();
-  return remote_->garbage(start, remote_->covered_until(start), released_ms);
+  return remote_->garbage(start, remote_->covered_until(start), released);
 }
 
 StoreResult<void> Uploader::store_state(LogState state) {

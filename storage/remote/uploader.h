@@ -46,7 +46,7 @@ class Uploader {
   // the bytes; nullopt unless the log has all these offsets in segments that are due.
   StoreResult<std::optional<std::int64_t>> replace(Log& log, const RemoteSegment& lost);
   // Some of the segments that the log does not need; with tiering switched off, of all.
-  std::vector<RemoteSegment> garbage(const Log& log, std::int64_t released_ms = INT64_MAX) const;
+  std::vector<RemoteSegment> garbage(const Log& log, Released released = {}) const;
   // Writes the state if it has changed in more than its end, or if a copy was attempted since.
   StoreResult<void> store_state(LogState state);
   // A former leader may have finished an upload after its deletion. This removes such objects again: those

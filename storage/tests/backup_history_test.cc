@@ -323,7 +323,8 @@ TEST(BackupTier, APointKeepsTheSegmentsThatRetentionHasDeleted) {
   replica.tier();
   ASSERT_TRUE(replica.log->delete_records_before(150));
   ASSERT_TRUE(delete_segments(world.objects, world.uploader().garbage(*replica.log), world.publish, true));
-  EXPECT_TRUE(world.uploader().garbage(*replica.log, -1).empty());
+  EXPECT_TRUE(world.uploader().garbage(*replica.log, {-1}).empty());
+  EXPECT_FALSE(world.uploader().garbage(*replica.log, {-1, 0}).empty());
   BackedLog other;
   LogDownload download(world.store, *other.log);
   ASSERT_TRUE(download.add_segments(world.remote->partition(), &stored));

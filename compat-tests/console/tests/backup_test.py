@@ -119,7 +119,7 @@ def test_problems_are_shown_as_a_failure_and_as_text(service, open_tab):
     page.button("Restore orders").click()
     page.dialog.get_by_label("Restore as").fill("orders")
     page.confirm("Preview")
-    expect(page.dialog).to_contain_text("The topic orders exists.")
+    expect(page.dialog).to_contain_text("The cluster has another topic with the name orders.")
     page.confirm("Cancel")
     assert ended(Caller(endpoint, OWNER), {"topic": "<b>x</b>"})["state"] == "FAILED"
     card = page.get_by_role("article", name="Restore of <b>x</b>")

@@ -272,6 +272,34 @@ def test_a_lost_partition_that_a_share_group_reads_skips_many_offsets(start):
     assert "Read 6 records" in storage(log, "verify")
 
 
+@KINDS
+def test_a_moved_partition_without_records_has_lost_nothing(start, configs):
+    log = start("three", BACKUP).create(configs).write(4)
+    first, second = log.service.brokers[:2]
+    keep_only(log, first)
+    log.service.tool("share-groups", "--group", "jobs", "--topic", log.name, "--reset-offsets",
+                     "--to-offset", 2, "--execute")
+    log.delete_before(4)
+    wait_backed_up(log.service)
+    keep_only(log, second)
+    assert log.offset(END) == 4
+    assert "are lost" not in second.log()
+
+
+def test_a_rest_beyond_the_history_erases_no_tiered_segment_at_once(start):
+    log = start("one", {"barnabas.backup.interval.ms": 100, "barnabas.backup.retention.ms": 8000}).create()
+    wait_backed_up(log.write(24).offloaded().service)
+    stored = log.remote()
+    log.delete()
+    wait_backed_up(log.service)
+    node = log.service.brokers[0]
+    node.stop()
+    time.sleep(9)  # For the broker, this is like a clock that has jumped ahead.
+    node.start()
+    throughout("the segments stay", lambda: log.remote() == stored, 4)
+    log.wait_gone()
+
+
 def test_the_history_goes_on_after_a_clock_has_run_ahead(start, tmp_path):
     log = start("one", BACKUP, Folder(tmp_path / "store")).create(UNTIERED).write(2)
     wait_backed_up(log.service)

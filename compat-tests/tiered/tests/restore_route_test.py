@@ -7,7 +7,7 @@ from console.stage import create, write
 from harness.calls import partitions
 from harness.rest import ask, call
 from harness.waiting import wait
-from tiered.losses import BACKUP, wait_backed_up
+from tiered.losses import BACKUP, UNTIERED, wait_backed_up
 
 
 def test_the_topics_of_another_cluster_in_the_store_are_out_of_reach(start):
@@ -23,6 +23,25 @@ def test_the_topics_of_another_cluster_in_the_store_are_out_of_reach(start):
         wait("the restore ends", lambda own=own: call("GET", own)["state"] != "RUNNING", 60)
         assert call("GET", own)["state"] == "FAILED"
     assert {name for name, _ in partitions(service.address)}.isdisjoint({other.name, "copy"})
+
+
+def test_a_dry_run_fails_where_the_restore_would(start):
+    log = start("three", BACKUP).create(UNTIERED).write(2)
+    wait_backed_up(log.service)
+    url = f"{log.service.endpoints[0]}/barnabas/v1/backup/restores"
+
+    def problems(**more):
+        own = f"{url}/{call('POST', url, {'topic': log.name, **more})['restore_id']}"
+        wait("the restore ends", lambda: call("GET", own)["state"] != "RUNNING", 60)
+        return " ".join(call("GET", own)["problems"])
+    assert "another topic with the name" in problems(dry_run=True)
+    assert log.service.brokers.pop().stop() == 0
+    log.service.addresses.pop()
+    assert "only 2 of its 3 replicas" in problems(dry_run=True, **{"as": "copy"})
+    assert not problems(dry_run=True, fewer_replicas=True, **{"as": "copy"})
+    assert ("copy", 0) not in partitions(log.address)
+    assert not problems(fewer_replicas=True, **{"as": "copy"})
+    assert ("copy", 0) in partitions(log.address)
 
 
 @pytest.mark.parametrize("is_dry_run", [False, True])

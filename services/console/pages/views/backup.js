@@ -80,25 +80,27 @@ async function restoreDialog(page, topic, at, started) {
   };
   const value = isTaken ? `${topic}-restored` : topic;
   const name = h("input", { required: true, maxlength: 249, pattern: "[a-zA-Z0-9._\\-]+", value, oninput });
+  const fewer = h("input", { type: "checkbox", oninput });
+  const typed = () => ({ topic, at, as: name.value, fewer_replicas: fewer.checked });
   const submit = async () => {
-    const wanted = { topic, at, as: name.value };
-    if (wanted.as === previewed) return call("POST", RESTORES, { body: wanted });
-    const [plan, hasName] = await Promise.all([dryRun(wanted, preview), exists(wanted.as)]);
-    if (wanted.as !== name.value) {
+    const wanted = typed();
+    if (JSON.stringify(wanted) === previewed) return call("POST", RESTORES, { body: wanted });
+    const plan = await dryRun(wanted, preview);
+    if (JSON.stringify(wanted) !== JSON.stringify(typed())) {
       oninput();
       return false;
     }
-    previewed = wanted.as;
+    previewed = JSON.stringify(wanted);
     go.textContent = plan.problems.length > 0 ? "Restore anyway" : "Restore";
-    const taken = `The topic ${wanted.as} exists. A restore never replaces it, and only continues an unfinished restore.`;
-    fill(preview, hasName && notice("warn", taken), report(plan));
+    fill(preview, report(plan));
     return false;
   };
   const hint = "With another name, the original topic and its groups stay as they are.";
   const body = [
     h("p", "subject", topic),
-    h("p", "", `As it was at ${exactTime(at)}. The records keep their offsets.`),
+    h("p", "", `As it was at ${exactTime(at)}. The records keep their offsets. Any later ones do not return.`),
     field("Restore as", name, hint),
+    h("label", "check", fewer, "Accept fewer replicas if brokers are missing (--fewer-replicas)"),
     preview,
   ];
   if (await formDialog({ title: "Restore topic", body, action: go, submit, isWide: true })) started();
