@@ -21,7 +21,7 @@ REPEATED = 10  # Each seed that this divides runs twice.
 # A run with --check fails unless it has reached all of these.
 MECHANISMS = ("truncations", "journal_replays", "repairs", "cleanings", "snapshot_downloads", "remote_reads",
               "added_voters", "move_to_disk", "restored_backups", "restored_points", "collected_points",
-              "restored_deletions", "service_during_faults")
+              "restored_deletions", "service_during_faults", "counted_pipelines", "expired_tombstones")
 
 
 @dataclass

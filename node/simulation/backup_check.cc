@@ -63,6 +63,7 @@ void check_point(storage::ObjectStore& store, const BackupState& state, History&
   };
   for (const auto& [id, backup] : state.point.logs) {
     const storage::RemotePartition name{id.first, {state.point.topics.at(id.first), id.second}};
+    if (name.name.topic == kUnclean) continue;
     Ledger& ledger = history.ledger({name.name.topic, id.second, id.first});
     const RestoredEnds ends = restore_log(store, state, name, backup, ledger, has_tier);
     if (times_reached("jump_clock") > 0) continue;
@@ -121,7 +122,7 @@ void check_backup(Disk& disk, History& history, Client& client) try {
   const BackupState state = read_state(*store, listings.begin()->first, listings.begin()->second, {});
   for (const auto& entry : PartitionStates(client.states())) {
     const Partition& partition = entry.first;
-    if (partition.topic.starts_with("__")) continue;
+    if (partition.topic.starts_with("__") || partition.topic == kUnclean) continue;
     const storage::RemotePartition name{partition.topic_id, {partition.topic, partition.number}};
     const auto backup = state.log(*store, name);
     if (!backup) throw Setback{concat(name.name, " has no backup")};

@@ -8,7 +8,8 @@ Ledger& History::ledger(const Partition& partition) {
   auto cleanup = Ledger::Cleanup::kNone;
   if (topic == kKeyed || topic.starts_with("__")) cleanup = Ledger::Cleanup::kCompaction;
   if (topic == kExpiring || topic == "__share_group_state") cleanup = Ledger::Cleanup::kExpiry;
-  return ledgers.try_emplace(partition, partition.to_string(), cleanup, damaged[partition.to_string()])
+  return ledgers
+      .try_emplace(partition, partition.to_string(), cleanup, tombstone_time, damaged[partition.to_string()])
       .first->second;
 }
 

@@ -16,7 +16,9 @@ namespace barnabas::node::simulation {
 
 // These are the topics. The operator deletes and creates kRenewed. kIdle gets only a few records.
 inline constexpr const char *kPlain = "plain", *kKeyed = "keyed", *kQueue = "queue", *kExpiring = "expiring",
-                            *kRenewed = "renewed", *kIdle = "idle";
+                            *kRenewed = "renewed", *kIdle = "idle", *kOutput = "output";
+// This one has unclean elections, so the ledgers do not judge it.
+inline constexpr const char* kUnclean = "unclean";
 
 // A re-created topic has other partitions, because its id differs.
 struct Partition {
@@ -60,6 +62,7 @@ struct History {
   std::deque<Transaction> transactions;
   std::map<std::string, Register> registers;
   std::set<std::int64_t> producer_ids;
+  Time tombstone_time{};
   std::int64_t first_point_ms = INT64_MAX;  // of the backup, as far as the checks have seen
   std::int64_t last_number = 0;             // of a record or a group
   // The cluster was whole at that time, and since then faults have hit only the troubled nodes.

@@ -71,6 +71,9 @@ void Inspector::read_replicas(const Partition& partition) {
   for (const int node : std::span(replicas).subspan(1))
     if (read_replica(partition, node, start, end) != first)
       throw Setback{concat(partition, " differs on the nodes ", replicas[0], " and ", node)};
+  if (const Sent* later = partition.topic == kKeyed ? ledger.successor_of(first) : nullptr)
+    throw Setback{
+        concat(partition, " shows a value that ", later->name, " has replaced at offset ", later->offset)};
   if (is_remote) reach("remote_reads");
 }
 

@@ -106,8 +106,10 @@ std::int64_t Ledger::read(const Fetched& fetched, std::int64_t offset, int node,
     skip_to(record.offset);
     ++offset;
     see(record, node);
-    if (last_values != nullptr && record.record->key)
-      (*last_values)[std::string(as_text(*record.record->key))] = record.offset;
+    if (last_values == nullptr || !record.record->key) return true;
+    const std::string key(as_text(*record.record->key));
+    (*last_values)[key] = record.offset;
+    if (cleanup_ == Cleanup::kCompaction && !record.record->value) last_values->erase(key);
     return true;
   };
   // A damaged batch stops the reader until the repair.
@@ -123,19 +125,38 @@ bool Ledger::is_passed_over(const Sent& record) const {
   return record.offset < 0 && stream != streams_.end() && stream->second.rbegin()->first > record.number;
 }
 
+const Sent* Ledger::successor_of(const LastValues& values) const {
+  for (const auto& [offset, record] : placed_)
+    if (const auto shown = values.find(record->key); shown != values.end() && shown->second < offset &&
+                                                     outcome_of(*record) == Transaction::Outcome::kCommitted)
+      return record;
+  return nullptr;
+}
+
+bool Ledger::may_have_expired(const Sent& record, Time time) const {
+  const Time clock_error = times_reached("jump_clock") > 0 ? 40s : 0s;
+  return cleanup_ == Cleanup::kCompaction && record.value.empty() &&
+         record.made_at + tombstone_time_ <= time + clock_error;
+}
+
 void Ledger::check_skipped(bool is_complete) const {
   std::map<std::string_view, std::int64_t> newest;  // the highest offset that may replace a key's value
   if (cleanup_ == Cleanup::kCompaction)
     for (const auto& [name, record] : sent_) {
       if (outcome_of(record) == Transaction::Outcome::kAborted) continue;
       std::int64_t& offset = newest[record.key];
-      offset = std::max(offset, record.offset < 0 && !is_complete ? INT64_MAX : record.offset);
+      const bool may_be_unseen = !is_complete || may_have_expired(record, scheduler().now());
+      offset = std::max(offset, record.offset < 0 && may_be_unseen ? INT64_MAX : record.offset);
     }
   for (const auto& [offset, reader] : skipped_) {
     const auto found = placed_.find(offset);
     if (found == placed_.end() || offset < deletion_asked_) continue;
     const Sent& record = *found->second;
     if (outcome_of(record) != Transaction::Outcome::kCommitted || newest[record.key] > offset) continue;
+    if (may_have_expired(record, reader.second * 1ms)) {
+      reach("expired_tombstones");
+      continue;
+    }
     refute(record.transaction != nullptr ? "transactions_are_whole" : "acknowledged_is_kept", reader.first,
            concat("has skipped ", record.name, " at offset ", offset, " after ", reader.second, " ms"));
   }

@@ -37,11 +37,11 @@ class Ledger {
   enum class Cleanup : std::uint8_t { kNone, kCompaction, kExpiry };
   static constexpr Time kRetention = 2s;  // with kExpiry
   using Fetched = protocol::FetchResponse::PartitionData;
-  using LastValues = std::map<std::string, std::int64_t>;  // the offset of each key
+  using LastValues = std::map<std::string, std::int64_t>;  // the offset of each key that is not deleted
 
   // `damaged` has the nodes whose files of this partition were changed.
-  Ledger(std::string name, Cleanup cleanup, const std::set<int>& damaged)
-      : name_(std::move(name)), cleanup_(cleanup), damaged_(damaged) {}
+  Ledger(std::string name, Cleanup cleanup, Time tombstone_time, const std::set<int>& damaged)
+      : name_(std::move(name)), cleanup_(cleanup), tombstone_time_(tombstone_time), damaged_(damaged) {}
 
   Cleanup cleanup() const { return cleanup_; }
   std::int64_t end() const { return placed_.empty() ? 0 : placed_.rbegin()->first + 1; }
@@ -62,15 +62,19 @@ class Ledger {
   std::int64_t read(const Fetched& fetched, std::int64_t offset, int node, LastValues* last_values = nullptr);
   // Whether the log lacks this record, and has a later one of the same stream.
   bool is_passed_over(const Sent& record) const;
+  // A record that has replaced one of these values.
+  const Sent* successor_of(const LastValues& values) const;
   // Checks the offsets that reads have skipped. `is_complete`: the whole log was read after the last write.
   void check_skipped(bool is_complete) const;
 
  private:
+  bool may_have_expired(const Sent& record, Time time) const;
   void see(const client::ReceivedRecord& record, int node);
   [[noreturn]] void refute(const char* invariant, int node, const std::string& text) const;
 
   const std::string name_;
   const Cleanup cleanup_;
+  const Time tombstone_time_;
   const std::set<int>& damaged_;
   std::map<std::string, Sent, std::less<>> sent_;
   std::map<std::int64_t, const Sent*> placed_;

@@ -36,6 +36,7 @@ std::vector<Mishaps::Kind> Mishaps::possible_kinds() const {
   add(2, {"isolate", &Mishaps::isolate, Reach::kNode});
   add(1, {"one_way_cut", &Mishaps::one_way_cut, Reach::kCluster});
   add(1, {"sever_connections", &Mishaps::sever_connections, Reach::kDelay});
+  add(4, {"late_packets", &Mishaps::late_packets, Reach::kCluster});
   add(2, {"slow_network", &Mishaps::slow_network, Reach::kSlow});
   add(1, {"clogged_network", &Mishaps::clogged_network, Reach::kCluster});
   add(1, {"slow_disk", &Mishaps::slow_disk, Reach::kCluster});
@@ -290,6 +291,24 @@ Mishaps::Ending Mishaps::sever_connections(Host& host) {
       socket->sever();
   scheduler().thaw(host.process());
   return {};
+}
+
+// New connections work meanwhile, so a request arrives after its repeats, or after its sender has restarted.
+Mishaps::Ending Mishaps::late_packets(Host& host) {
+  const auto is_held = std::make_shared<bool>(true);
+  const int odds = dice_.pick({1, 2, 4});
+  for (const auto& [number, descriptor] : host.process().descriptors)
+    if (auto* const socket = dynamic_cast<Socket*>(descriptor.get());
+        socket && socket->is_connected() && dice_.one_in(odds))
+      (dice_.one_in(4) ? socket->peer() : *socket).hold(is_held);
+  if (dice_.one_in(2)) {
+    scheduler().sleep(dice_.up_to(3s));
+    restart(host);
+  }
+  return [this, is_held] {
+    scheduler().sleep(dice_.up_to(5s));
+    *is_held = false;
+  };
 }
 
 Mishaps::Ending Mishaps::slow_network(Host& host) {

@@ -80,6 +80,7 @@ class Mishaps {
   Ending isolate(Host& host);
   Ending one_way_cut(Host& host);
   Ending sever_connections(Host& host);
+  Ending late_packets(Host& host);
   Ending slow_network(Host& host);
   Ending clogged_network(Host& host);
   Ending slow_disk(Host& host);

@@ -123,6 +123,7 @@ Plan::Plan(std::uint64_t own_seed) : seed(own_seed) {
   sync_time = dice.pick<Time>({100us, 2ms, 10ms});
   window_bytes = dice.pick<std::size_t>({2000, 1 << 20, 1 << 20});
   for (const auto& [key, values] : kSettingValues) choices[key] = dice.element(values);
+  tombstone_time = dice.pick<Time>({1s, 24h});
 }
 
 Settings Plan::settings_of(int node) const {
@@ -165,8 +166,8 @@ Settings Plan::topic_settings(bool may_be_tiered) const {
 std::string Plan::to_string() const {
   return concat("seed ", seed, ": brokers ", text_of(brokers), has_changing_voters ? ", changing" : ", fixed",
                 " voters ", text_of(controllers), disks > 1 ? ", two disks" : "",
-                is_redundant ? ", redundant" : "", is_tiered ? ", tiered" : "",
-                is_synced() ? ", synced" : "");
+                is_redundant ? ", redundant" : "", is_tiered ? ", tiered" : "", is_synced() ? ", synced" : "",
+                tombstone_time < 1h ? ", tombstones expire" : "");
 }
 
 }  // namespace barnabas::node::simulation

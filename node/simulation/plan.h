@@ -40,6 +40,7 @@ struct Plan {
   int segment_bytes = 0;
   int interruption_odds = 0;
   Time latency{}, sync_time{}, longest_rest{};
+  Time tombstone_time{};  // delete.retention.ms
   std::size_t window_bytes = 0;
   Settings choices;
 };

@@ -46,6 +46,7 @@ struct Runner {
 class Round {
  public:
   explicit Round(const Plan& plan) : plan_(plan) {
+    history_.tombstone_time = plan.tombstone_time;
     the_network().latency = plan.latency;
     the_network().window_bytes = plan.window_bytes;
     for (const int id : plan.nodes) hosts_.try_emplace(id, plan, id, store_);
@@ -104,7 +105,12 @@ class Round {
       await(concat(topic, " is created"), [&] { create_topic(client_, topic, replicas, settings); });
     };
     create(kPlain, dice_.between<std::size_t>(1, 2), {}, true);
-    create(kKeyed, 1, {{"cleanup.policy", "compact"}}, false);
+    create(kKeyed, 1,
+           {{"cleanup.policy", "compact"}, {"delete.retention.ms", concat(plan_.tombstone_time / 1ms)}},
+           false);
+    if (has_pipeline_) create(kOutput, dice_.between<std::size_t>(1, 2), {}, true);
+    if (has_unclean_topic_)
+      create(kUnclean, 1, {{"unclean.leader.election.enable", "true"}, {"min.insync.replicas", "1"}}, false);
     create(kExpiring, 1, {{"retention.ms", concat(Ledger::kRetention / 1ms)}}, dice_.one_in(2));
     for (const char* topic : {kQueue, kRenewed, kIdle}) create(topic, 1, {}, dice_.one_in(2));
     await("the coordinators exist", [this] {
@@ -132,10 +138,13 @@ class Round {
     add(!dice_.one_in(3), "keyed_writes", 100ms, idempotent_producer(scene_, kKeyed));
     add(dice_.one_in(4), "expiring_writes", 300ms, idempotent_producer(scene_, kExpiring));
     add(some(), "renewed_writes", 300ms, idempotent_producer(scene_, kRenewed));
-    add(shares, "queue_writes", 300ms, idempotent_producer(scene_, kQueue));
+    add(shares || has_pipeline_, "queue_writes", 300ms, idempotent_producer(scene_, kQueue));
     add(true, "idle_writes", 1h, idempotent_producer(scene_, kIdle));
     add(some(), "old_transactions", 100ms, transactional_producer(scene_, 1));
     add(some(), "new_transactions", 100ms, transactional_producer(scene_, 2));
+    add(has_pipeline_, "pipeline", 100ms, pipeline(scene_, dice_.between(1, 2)));
+    add(dice_.one_in(4), "hasty_writes", 100ms, hasty_producer(scene_, kPlain));
+    add(has_unclean_topic_, "unclean_writes", 100ms, hasty_producer(scene_, kUnclean));
     for (int count = 0; count < 2; ++count) {
       add(some(), "commits", 100ms, committer(scene_));
       add(is_classic, "classic_heartbeats", 400ms, classic_member(scene_));
@@ -296,7 +305,8 @@ class Round {
     client_.forget();
     await("the partitions are known", [&] { states = client_.states(); });
     for (const auto& entry : states)
-      await("the replicas agree", [&] { inspector_.read_replicas(entry.first); });
+      if (entry.first.topic != kUnclean)
+        await("the replicas agree", [&] { inspector_.read_replicas(entry.first); });
     // By now, the records have shown which of the unanswered commits took effect.
     for (Transaction& transaction : history_.transactions)
       if (!transaction.group.empty())
@@ -311,6 +321,8 @@ class Round {
 
   const Plan& plan_;
   Dice& dice_ = scheduler().dice();
+  const bool has_pipeline_ = dice_.one_in(3),
+             has_unclean_topic_ = plan_.brokers.size() > 1 && dice_.one_in(4);
   History history_;
   const Scene scene_{plan_, history_};
   Disk store_{"/store", 2ms};

@@ -70,6 +70,7 @@ class ClassicMember final : public Workload {
       client_.ask<protocol::HeartbeatResponse>(client_.coordinator(kGroup),
                                                as_member<protocol::HeartbeatRequest>(), 4);
       commit_offset(client_, kGroup, generation_, member_, generation_);
+      if (generation_ > 1 && dice_.one_in(5)) commit_too_late();
     } catch (const Setback& setback) {
       if (setback.code == ErrorCode::kFencedInstanceId && !has_stray_join_)
         violate("members_are_served", concat(member_, ": ", setback.text));
@@ -91,6 +92,17 @@ class ClassicMember final : public Workload {
     request.group_instance_id = instance_;
     request.generation_id = generation_;
     return request;
+  }
+
+  // As a thread does that has paused during a rebalance.
+  void commit_too_late() {
+    try {
+      commit_offset(client_, kGroup, 0, member_, generation_ - 1);
+    } catch (const Setback& setback) {
+      if (setback.code == ErrorCode::kIllegalGeneration) return reach("fenced_zombies");
+      throw;
+    }
+    violate("zombies_are_fenced", concat(member_, " commits with the generation before ", generation_));
   }
 
   void join() {

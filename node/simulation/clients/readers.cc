@@ -13,6 +13,7 @@ class RandomReader final : public Workload {
   void step() override {
     const Partition partition =
         dice_.one_in(2) ? client_.any_partition(kPlain) : dice_.element(client_.states()).first;
+    if (partition.topic == kUnclean) return;
     Ledger& ledger = history_.ledger(partition);
     const std::int64_t end = ledger.end(), start = std::min(end, ledger.deletable());
     const std::int64_t offset = dice_.between(dice_.one_in(2) ? start : std::max(start, end - 10), end);

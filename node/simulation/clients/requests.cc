@@ -135,13 +135,14 @@ void commit_offset(Client& client, const std::string& group, std::int64_t offset
   client.ask<protocol::OffsetCommitResponse>(client.coordinator(group), request, 9);
 }
 
-std::int64_t committed_offset(Client& client, const std::string& group, std::optional<int> node) {
+std::int64_t committed_offset(Client& client, const std::string& group, std::optional<int> node,
+                              const char* topic) {
   protocol::OffsetFetchRequest request;
   request.group_id = group;
   request.require_stable = !node || scheduler().dice().one_in(2);
-  auto& topic = request.topics.emplace().emplace_back();
-  topic.name = kPlain;
-  topic.partition_indexes = {0};
+  auto& wanted = request.topics.emplace().emplace_back();
+  wanted.name = topic;
+  wanted.partition_indexes = {0};
   const auto response =
       client.ask<protocol::OffsetFetchResponse>(node ? *node : client.coordinator(group), request, 7);
   return response.topics.at(0).partitions.at(0).committed_offset;

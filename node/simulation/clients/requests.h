@@ -32,6 +32,7 @@ Ledger::Fetched fetch(Client& client, int node, const Partition& partition, std:
 void commit_offset(Client& client, const std::string& group, std::int64_t offset,
                    const std::string& member = {}, std::int32_t epoch = -1);
 // Without `node`, asks the coordinator.
-std::int64_t committed_offset(Client& client, const std::string& group, std::optional<int> node = {});
+std::int64_t committed_offset(Client& client, const std::string& group, std::optional<int> node = {},
+                              const char* topic = kPlain);
 
 }  // namespace barnabas::node::simulation

@@ -21,16 +21,19 @@ Stream::Batch Stream::next_batch(Transaction* transaction) {
   options.codec = dice.one_in(10) ? records::Codec::kSnappy : records::Codec::kNone;
   options.producer_id = producer_id_;
   options.producer_epoch = epoch_;
-  options.base_sequence = sequence_;
+  if (producer_id_ >= 0) options.base_sequence = sequence_;
   options.transactional = transaction != nullptr;
   records::BatchBuilder builder(options);
   Batch batch;
+  // Without a producer id, only the records of one batch have an order.
+  const std::string name =
+      producer_id_ >= 0 ? concat(producer_id_, "/", epoch_) : concat(history_.last_number);
   for (int left = dice.between(1, 3); left > 0; --left, ++sequence_) {
     // A key is overwritten a few times and then keeps its value, so that no later record hides its loss.
     Sent& record = ledger_.add({.name = concat("record-", ++history_.last_number),
                                 .key = concat(ledger_.end() / 3 + dice.between(0, 8)),
                                 .value = std::string(dice.pick<std::size_t>({0, 10, 10, 40, 150}), 'v'),
-                                .stream = concat(producer_id_, "/", epoch_),
+                                .stream = name,
                                 .transaction = transaction});
     const records::HeaderView header{record.name, std::nullopt};
     builder.add(scheduler().wall_ms(), as_bytes(record.key),

@@ -1,4 +1,4 @@
-// What one producer writes to one partition in one epoch, with acks=all.
+// What one producer writes to one partition in one epoch.
 #pragma once
 
 #include <deque>

@@ -40,6 +40,8 @@ class Workload {
 std::unique_ptr<Workload> idempotent_producer(Scene scene, const char* topic);
 // Protocol 2 is that of KIP-890.
 std::unique_ptr<Workload> transactional_producer(Scene scene, int protocol);
+std::unique_ptr<Workload> pipeline(Scene scene, int protocol);
+std::unique_ptr<Workload> hasty_producer(Scene scene, const char* topic);
 std::unique_ptr<Workload> random_reader(Scene scene);
 std::unique_ptr<Workload> session_reader(Scene scene);
 std::unique_ptr<Workload> committer(Scene scene);

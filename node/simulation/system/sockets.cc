@@ -107,7 +107,7 @@ void Socket::deliver_at(Time time) {
 
 void Socket::deliver() {
   for (; !outgoing_.empty(); outgoing_.pop_front()) {
-    if (the_network().link(local_.host, remote_.host).cuts > 0)
+    if (the_network().link(local_.host, remote_.host).cuts > 0 || (is_held_ && *is_held_))
       return deliver_at(scheduler().now() + scheduler().dice().up_to(800ms));
     if (outgoing_.front().due > scheduler().now()) return deliver_at(outgoing_.front().due);
     peer_->take(outgoing_.front());

@@ -62,6 +62,9 @@ class Socket final : public Descriptor {
   void vanish();
   // As by a firewall: both ends get an error, and the bytes on their way are lost.
   void sever();
+  // What this end sends stays on its way until `is_held` is false, even if its process ends.
+  void hold(std::shared_ptr<const bool> is_held) { is_held_ = std::move(is_held); }
+  Socket& peer() { return *peer_; }
 
  private:
   enum class State : std::uint8_t { kNew, kListening, kConnecting, kConnected, kClosed };
@@ -84,6 +87,7 @@ class Socket final : public Descriptor {
   std::shared_ptr<Socket> peer_;
   std::deque<std::shared_ptr<Socket>> backlog_;
   std::deque<Packet> outgoing_;
+  std::shared_ptr<const bool> is_held_;
   std::size_t unread_bytes_ = 0;  // sent, but not read by the peer
   Buffer incoming_;
   bool has_peer_ended_ = false;
