@@ -61,7 +61,8 @@ Result<void, client::Error> ReadOffsets::ask(const client::Requester& requester,
 }
 
 ReadOffsets::Survey ReadOffsets::take_survey(bool is_patient) const {
-  Survey survey{.is_patient = is_patient};
+  Survey survey;
+  survey.is_patient = is_patient;
   client::Requester requester(sender_, kQuestionTime);
   do {
     const auto image = shared_.metadata.get();
