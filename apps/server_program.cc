@@ -109,6 +109,19 @@ std::string conflict_cure(const node::ServerConfig& config) {
 }
 
 // Runs until a signal or its removal, or until the node meets another cluster.
+// Another directory may have living replicas. A controller that knows no other would found a cluster again.
+bool may_erase(const node::Server& server, const node::ServerConfig& config) {
+  const auto roles = config.texts.find("process.roles");
+  const bool is_broker = roles != config.texts.end() && !roles->second.contains("controller");
+  const bool is_safe = server.node().is_removed(node::Node::Directories::kAll) &&
+                       (is_broker || count_items(config, "controller.quorum.bootstrap.servers") > 1);
+  if (!is_safe)
+    raft_server_logger.warn("Despite ", kRejoinSetting,
+                            ", nothing is erased. That needs all log directories to be of the removed node, "
+                            "and a controller needs several controller.quorum.bootstrap.servers");
+  return is_safe;
+}
+
 Result<End, std::string> run_node(node::ServerConfig config, const node::Server::Prepare& prepare,
                                   const std::function<void()>& on_wait, StopSignals& signals,
                                   std::int64_t began_ns) {
@@ -157,7 +170,8 @@ Result<End, std::string> run_node(node::ServerConfig config, const node::Server:
   });
   if (!done) {
     withdraw();
-    if (server.is_removed() && rejoins(config)) return empty_after_removal(server, config, *machine.files);
+    if (server.is_removed() && rejoins(config) && may_erase(server, config))
+      return empty_after_removal(server, config, *machine.files);
     if (server.is_removed()) return idle_after_removal(server, done.error(), signals);
     const bool lacks_controller =
         stack && (done.error().contains("No controller") || done.error().contains("cannot register"));

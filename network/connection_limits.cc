@@ -137,17 +137,22 @@ std::optional<Admission> ConnectionLimits::admit(const std::string& listener, co
   return Admission(shared_from_this(), std::move(seat));
 }
 
-bool ConnectionLimits::make_room(const Holder& holder, const Reached& reached, bool is_essential) {
+bool ConnectionLimits::make_room(const Seat& newcomer, const Reached& reached, bool is_essential) {
+  constexpr std::int64_t kIdleNs = 30'000'000'000;
   // As in Kafka, the applications of one address count as one client for its limit.
   if (!is_essential && reached.address != nullptr) return false;
   const auto* largest = seats_.largest([&](const ConnectionSeats::Holding& one) {
     return reached.is_eased_by(one.first) &&
            !(one.first.is_essential && std::ssize(one.second) <= kMaxEssential);
   });
-  if (largest == nullptr || (!is_essential && std::ssize(largest->second) < seats_.count_of(holder) + 2))
+  if (largest == nullptr ||
+      (!is_essential && std::ssize(largest->second) < seats_.count_of(newcomer.holder) + 2))
     return false;
   const auto activity = [](const Seat* seat) { return seat->active_at_ns.load(std::memory_order_relaxed); };
-  move(**std::ranges::min_element(largest->second, {}, activity), Seat::State::kDismissed);
+  Seat* const idlest = *std::ranges::min_element(largest->second, {}, activity);
+  // A leak with a new name for each connection looks like many small applications.
+  if (!is_essential && activity(&newcomer) - activity(idlest) < kIdleNs) return false;
+  move(*idlest, Seat::State::kDismissed);
   return true;
 }
 
@@ -161,7 +166,7 @@ bool ConnectionLimits::introduce(Seat& seat, const Introduction& client) {
   seat.is_stranger = false;
   const Reached reached = seat.state == Seat::State::kGuest ? reached_by(seat.holder) : Reached();
   const bool is_essential = client.is_essential && seats_.count_of(seat.holder) < kMaxEssential;
-  const bool has_seat = !reached.narrowest || make_room(seat.holder, reached, is_essential);
+  const bool has_seat = !reached.narrowest || make_room(seat, reached, is_essential);
   enter(seat, has_seat ? Seat::State::kSeated : Seat::State::kGuest);
   // If the nodes alone exceed a limit, their further connections stay guests.
   return has_seat || is_essential;

@@ -46,8 +46,8 @@ struct Crowding {
 //
 // Nodes, operators and applications may share a listener and an address, so only a request tells them apart.
 // A connection beyond a limit is therefore a guest until it has introduced itself. It then takes the seat of
-// the idlest connection of the largest holder, if it is essential or its own holder is smaller by two.
-// Otherwise it is refused. So a leak harms only its own application, and equal clients displace nobody.
+// the idlest connection of the largest holder, if it is essential, or if that connection has long been idle
+// and its own holder is smaller by two. Otherwise it is refused. So no application displaces a busy one.
 class ConnectionLimits : public std::enable_shared_from_this<ConnectionLimits> {
  public:
   struct Limits {
@@ -98,7 +98,7 @@ class ConnectionLimits : public std::enable_shared_from_this<ConnectionLimits> {
   Reached reached_by(const Holder& holder) const REQUIRES(mutex_);
   Crowding crowding_of(const Reached& reached) const REQUIRES(mutex_);
   bool take_guest(Seat& seat) REQUIRES(mutex_);
-  bool make_room(const Holder& holder, const Reached& reached, bool is_essential) REQUIRES(mutex_);
+  bool make_room(const Seat& newcomer, const Reached& reached, bool is_essential) REQUIRES(mutex_);
   void move(Seat& seat, Seat::State to) REQUIRES(mutex_);
   void enter(Seat& seat, Seat::State state) REQUIRES(mutex_);
   void leave(Seat& seat) REQUIRES(mutex_);

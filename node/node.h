@@ -67,7 +67,8 @@ class Node {
   // Call before start(). `removed` is called on any thread when is_removed() becomes true.
   void on_removal(std::function<void()> removed) { on_removal_ = std::move(removed); }
   // Whether an operator has removed this node from its cluster. It should stop then.
-  bool is_removed() const;
+  enum class Directories : std::uint8_t { kAny, kAll };
+  bool is_removed(Directories wanted = Directories::kAny) const;
   // Finds the cluster, opens the log directories and the metadata, and starts the roles. Requests can be
   // served afterwards. The error is a message for the operator.
   Result<void, std::string> start();

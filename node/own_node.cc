@@ -43,12 +43,14 @@ class OwnNode final : public services::Node {
   }
   std::string trouble() const override {
     if (std::string known = node_.trouble(); !known.empty()) return known;
-    if (std::string outage = quorum_outage(); !outage.empty()) return outage;
     const auto image = node_.metadata().get();
-    if (image->controller_id() < 0) return "There is no active controller.";
     const std::int32_t id = node_.node_id();
+    // Such a broker serves its partitions without the controllers, so no probe may take it out of service.
+    if (image->controller_id() >= 0 && image->broker_active(id)) return "";
+    if (std::string outage = quorum_outage(); !outage.empty()) return outage;
+    if (image->controller_id() < 0) return "There is no active controller.";
     const bool is_only_controller = image->controllers().contains(id) && image->broker(id) == nullptr;
-    return image->broker_active(id) || is_only_controller ? "" : concat("Broker ", id, " is fenced.");
+    return is_only_controller ? "" : concat("Broker ", id, " is fenced.");
   }
   std::string quorum_outage() const override { return node_.parts().quorum_contact.outage(); }
   std::string backlog() const override {

@@ -13,7 +13,8 @@ namespace barnabas::node {
 struct StartState {
   std::atomic<bool> serves = false;
   std::atomic<std::shared_ptr<const std::string>> wait;  // why it takes long; may be null
-  std::function<std::string()> outage;  // as QuorumContact::outage; set before the first request
+  // As QuorumContact::outage; set before the first request.
+  std::function<std::string()> outage = [] { return std::string(); };
 
   // The 503 for this path.
   http::Response refusal(std::string_view path) const;

@@ -113,6 +113,10 @@ class Draft {
     }
     std::set<std::int32_t> candidates(elr_.begin(), elr_.end());
     candidates.insert(partition_.isr.begin(), partition_.isr.end());
+    // A move deletes the log of a replica that it drops.
+    std::erase_if(candidates, [this](std::int32_t broker) {
+      return !partition_.has_replica(broker) || !contains(assignment_.replicas, broker);
+    });
     elr_.clear();
     for (const std::int32_t broker : candidates) {
       const bool is_in_doubt =

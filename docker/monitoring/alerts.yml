@@ -7,7 +7,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "No node or proxy of Barnabas answers scrapes. See the page Targets of Prometheus."
+          summary: "No node or proxy of Barnabas answers scrapes. See Targets in Prometheus."
       - alert: BarnabasDown
         expr: up == 0 and on (job) (up{barnabas!=""} or last_over_time(barnabas_build_info[1d]))
         for: 2m
@@ -21,7 +21,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} restarts again and again. Read its log."
-      # A node can remember a leader that is gone, or answer no scrape while it waits for one. So this asks for a sign of life.
+      # A node can remember a leader that is gone, or answer no scrape meanwhile. So this asks for a sign of life.
       - alert: BarnabasNoController
         expr: |
           count by (job) (up{barnabas="node"} or kafka_controller_kafkacontroller_lastappliedrecordlagms)
@@ -29,7 +29,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No node of {{ $labels.job }} reports an active controller. A majority of the controllers must run and reach each other."
+          summary: "No node of {{ $labels.job }} reports an active controller. Start or connect a majority of them."
       - alert: BarnabasNotReady
         expr: |
           (barnabas_node_ready == 0 or kafka_controller_kafkacontroller_lastappliedrecordlagms > 10000)
@@ -38,7 +38,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} runs, but is not ready or reaches no controller. See its /readyz and its log."
+          summary: "{{ $labels.instance }} is not ready or reaches no controller. See its /readyz and its log."
       - alert: BarnabasConnectionsRefused
         expr: sum by (job, instance) (increase(kafka_server_socket_server_metrics_connection_refused_total[5m])) > 0
         labels: {severity: warning}

@@ -12,7 +12,7 @@ tests:
         eval_time: 65m
         exp_alerts:
           - exp_labels: {severity: critical}
-            exp_annotations: {summary: "No node or proxy of Barnabas answers scrapes. See the page Targets of Prometheus."}
+            exp_annotations: {summary: "No node or proxy of Barnabas answers scrapes. See Targets in Prometheus."}
   - interval: 1m
     input_series:
       - series: up{job="sick",instance="a",barnabas="proxy"}
@@ -63,7 +63,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: sick}
             exp_annotations:
-              summary: "No node of sick reports an active controller. A majority of the controllers must run and reach each other."
+              summary: "No node of sick reports an active controller. Start or connect a majority of them."
   - interval: 1m
     input_series:
       - series: barnabas_node_ready{job="sick",instance="a"}
@@ -75,7 +75,7 @@ tests:
         eval_time: 65m
         exp_alerts:
           - exp_labels: {severity: critical, job: sick, instance: a}
-            exp_annotations: {summary: "a runs, but is not ready or reaches no controller. See its /readyz and its log."}
+            exp_annotations: {summary: "a is not ready or reaches no controller. See its /readyz and its log."}
   - interval: 1m
     input_series:
       - series: kafka_server_socket_server_metrics_connection_refused_total{job="sick",instance="a",listener="A"}

@@ -26,7 +26,7 @@ class Crowd {
     auto admission = limits->admit(listener, address, crowding);
     if (!admission) return nullptr;
     Member& member = members.emplace_back(std::move(admission));
-    member.admission->note_request(std::ssize(members));
+    member.admission->note_request(std::ssize(members) * pause_ns);
     member.admission->on_dismissal([&member] { member.is_dismissed = true; });
     return &member;
   }
@@ -46,6 +46,7 @@ class Crowd {
   std::int64_t dismissed() const { return std::ranges::count(members, true, &Member::is_dismissed); }
 
   std::shared_ptr<ConnectionLimits> limits;
+  std::int64_t pause_ns = 60'000'000'000;  // between two connections
   std::deque<Member> members;
   std::optional<Crowding> crowding;
 };
@@ -103,6 +104,15 @@ TEST(ConnectionLimits, OnlyEssentialClientsDisplaceEqualOnes) {
   EXPECT_EQ(crowd.join_often(3, "node", true), 3) << "the last one as a guest";
   EXPECT_FALSE(crowd.join("one"));
   EXPECT_EQ(crowd.dismissed(), 2);
+}
+
+TEST(ConnectionLimits, ALeakUnderManyNamesDisplacesNoBusyConnection) {
+  Crowd crowd({.in_all = 30, .guests = 2});
+  crowd.pause_ns = 1'000'000;
+  EXPECT_EQ(crowd.join_often(10, "busy"), 10);
+  for (int count = 0; count < 50; ++count) EXPECT_EQ(crowd.join(std::to_string(count)), count < 20);
+  EXPECT_EQ(crowd.dismissed(), 0);
+  EXPECT_TRUE(crowd.join("node", true));
 }
 
 TEST(ConnectionLimits, ALeakOfEssentialClientsIsALeak) {

@@ -101,12 +101,14 @@ void plan_definition(const RestorePlan& plan, const RestoreChoice& choice, const
   broker::BackedUpTopic old{
       stored.id, 0, 0, 0, {{"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}}};
   if (plan.definitions().topics.contains(stored.name)) old = plan.definitions().topics.at(stored.name);
+  // The state of a tiered partition has its settings as of another time.
+  const bool is_in_point = plan.state().point.topics.contains(stored.id);
   for (const auto& [number, partition] : stored.partitions) {
     old.partitions =
         std::max({old.partitions, number + 1, partition.state ? partition.state->partitions : 0});
     for (const auto& segment : partition.segments)
       old.leader_epoch = std::max(old.leader_epoch, segment.epochs.back().epoch);
-    if (!partition.state) continue;
+    if (!partition.state || is_in_point) continue;
     old.replicas = partition.state->replicas;
     old.configs = partition.state->configs;
   }

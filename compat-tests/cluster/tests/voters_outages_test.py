@@ -131,7 +131,7 @@ def test_a_lost_majority_is_the_first_thing_that_each_place_says(tmp_path):
         url = own_url(endpoint(last))
         for node in dead.values():
             node.kill()
-        wait("the node is not ready", lambda: readiness(last).startswith(LOST), 15)
+        wait("the node says so", lambda: readiness(last).startswith(LOST), 15)
 
         began = time.monotonic()
         first, *others = findings(last)
@@ -165,6 +165,8 @@ def test_a_broker_names_its_dead_controller(tmp_path):
         controller.kill()
         cure = f"Start node 1 ({controller.address})."
         wait("it names the controller", lambda: cure in readiness(broker), 10)
+        assert [ask("GET", f"{endpoint(broker)}/{path}")[0] for path in ("readyz", "readyz/in-sync")] \
+            == [200, 200]
         status, answer = ask("POST", f"{own_url(endpoint(broker)).replace('/barnabas/v1/', '/v3/')}/topics",
                              {"topic_name": "orders"})
         assert (status, answer["message"][:len(LOST)]) == (503, LOST)
@@ -233,3 +235,25 @@ def test_a_removed_node_that_is_started_again_idles(tmp_path):
         eventually("it says why", lambda: "Node 3 was removed" in readiness(third), 10)
         throughout("it runs, and takes no client", lambda: third.runs() and not third.answers(), 1)
         assert third.stop() == 0
+
+
+def test_a_node_that_rejoins_erases_no_living_directory(tmp_path):
+    first, node = Broker(tmp_path / "first"), Broker(tmp_path / "second", {"barnabas.removed.rejoin": "true"})
+    join(node, 2, f"1@127.0.0.1:{first.controller_port}")
+    with first, node:
+        assert command("nodes remove 2", first).returncode == 0
+        eventually("it idles", lambda: "Node 2 was removed" in readiness(node), 10)
+        node.stop()
+        old, new = node.data, node.folder / "new"
+        node.change({"log.dirs": new})
+        node.start()
+        assert calls.create(first.address, "only", [2]) == 0
+        wait("a write", lambda: calls.produce(node.address, "only") == 0)
+        node.stop()
+        node.change({"log.dirs": f"{new},{old}"})
+        node.launch()
+        wait("it says why it idles", lambda: "nothing is erased" in node.log(), 10)
+        node.stop()
+        node.change({"log.dirs": new})
+        node.start()
+        eventually("the record is there", lambda: calls.end_offset(node.address, "only") == 1)

@@ -205,3 +205,24 @@ def test_a_stalled_move_names_its_cause(new_cluster, cause, words):
         if cause == "full":
             cluster[4].disk.free()
         barnabas(cluster, "topic set-replicas orders -r 4 --throttle 0 --timeout 40")
+
+
+def test_a_replica_that_a_move_has_dropped_is_not_eligible_to_lead(new_cluster):
+    cluster = new_cluster("sole", ids=(1, 2, 3, 4)).start()
+    cluster.create("orders", [1, 2])
+    cluster.write("orders", 4, 0)
+    cluster[2].stop()
+
+    def move(replicas):
+        order = {"Name": "orders", "Partitions": [{"PartitionIndex": 0, "Replicas": replicas}]}
+        calls.ask(cluster[1].address, "AlterPartitionReassignments", {"TimeoutMs": 5000, "Topics": [order]}, 0)
+
+    def state():
+        return calls.partitions(cluster[1].address)["orders", 0]
+    move([1, 2, 3])
+    eventually("broker 3 is in sync", lambda: 3 in state()["IsrNodes"])
+    move(None)
+    eventually("the move is canceled", lambda: state()["ReplicaNodes"] == [1, 2])
+    request = {"Topics": [{"Name": "orders"}], "ResponsePartitionLimit": 1}
+    answer = calls.ask(cluster[1].address, "DescribeTopicPartitions", request, 0)
+    assert not answer["Topics"][0]["Partitions"][0]["EligibleLeaderReplicas"]

@@ -150,6 +150,7 @@ def test_a_start_on_older_disks_keeps_the_later_points(start, tmp_path, configs)
     restore(log, "--topic", log.name, "--as", "now")
     for one in newer, lost, beside(earlier, "now"):
         one.check()
+    wait_backed_up(log.service)
     move(start(), earlier)
     restore(earlier, "--topic", log.name)
     earlier.check()

@@ -14,6 +14,7 @@ from harness.rest import call, own_url
 from harness.waiting import eventually, throughout
 from tiered.log import END, START
 from tiered.losses import BACKUP, UNTIERED, move, restore, wait_backed_up
+from tiered.stores import Folder
 
 QUICK_CLEANUP = {"log.retention.check.interval.ms": 100, "log.initial.task.delay.ms": 0}
 
@@ -86,3 +87,16 @@ def test_inherited_settings_return(start):
     assert settings.items() >= {"message.timestamp.type": "LogAppendTime", "segment.ms": "7200000",
                                 "min.compaction.lag.ms": "3600000", "max.message.bytes": "3000000"}.items()
     assert not {"compression.type", "flush.ms", "local.retention.ms", "min.insync.replicas"} & settings.keys()
+
+
+def test_a_tiered_topic_gets_the_settings_of_its_point(start, tmp_path):
+    log = start("one", BACKUP, Folder(tmp_path / "store")).create({"max.message.bytes": 50_000})
+    wait_backed_up(log.write(22).offloaded().service)
+    [state] = log.store.root.rglob("log-state.json")
+    earlier = state.read_bytes()
+    log.alter({"max.message.bytes": 60_000})
+    wait_backed_up(log.service)
+    move(start(store=log.store), log)
+    state.write_bytes(earlier)  # as if the cluster had ended before its next upload
+    restore(log)
+    assert "max.message.bytes=60000 " in log.service.tool("configs", "--describe", "--topic", log.name)

@@ -50,8 +50,9 @@ void get_readiness(Service& service, RequestPtr request, Responder responder) {
   if (!may_probe(service, *request))
     return responder.send(error_response(403, 40301, "The user may not describe these topics and groups."));
   const std::string trouble = service.node ? service.node->trouble() : "";
-  if (!trouble.empty() || (!request->query_value("topic") && !request->query_value("group")))
-    return responder.send(readiness_response({trouble.empty(), trouble}));
+  if (!trouble.empty()) return responder.send(readiness_response({false, trouble}));
+  if (!request->query_value("topic") && !request->query_value("group"))
+    return responder.send(readiness_response({true, service.node ? service.node->quorum_outage() : ""}));
   service.run(
       kRouteTimeout, [asked = std::move(request), own = std::move(responder)](Requester& requester) mutable {
         Requester brief = requester.within(std::chrono::seconds(2));
