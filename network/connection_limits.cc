@@ -138,7 +138,7 @@ std::optional<Admission> ConnectionLimits::admit(const std::string& listener, co
 }
 
 bool ConnectionLimits::make_room(const Seat& newcomer, const Reached& reached, bool is_essential) {
-  constexpr std::int64_t kIdleNs = 30'000'000'000;
+  constexpr std::int64_t kIdleNs = 5'000'000'000;  // longer than the pause between two heartbeats
   // As in Kafka, the applications of one address count as one client for its limit.
   if (!is_essential && reached.address != nullptr) return false;
   const auto* largest = seats_.largest([&](const ConnectionSeats::Holding& one) {

@@ -89,7 +89,7 @@ TEST(ConnectionLimits, ALeakGivesItsIdlestConnectionsToOthers) {
   EXPECT_EQ(crowd.crowding->limit, Limit::kOpenFiles);
   EXPECT_EQ(crowd.crowding->client_id, "leak");
   EXPECT_EQ(crowd.crowding->connections, 10);
-  crowd.members[0].admission->note_request(1000);
+  crowd.members[0].admission->note_request(1000 * crowd.pause_ns);
   EXPECT_TRUE(crowd.join("app"));
   EXPECT_TRUE(crowd.members[1].is_dismissed);
   EXPECT_EQ(crowd.join_often(20, "app"), 4) << "up to an equal share";

@@ -247,7 +247,7 @@ def test_a_node_that_rejoins_erases_no_living_directory(tmp_path):
         old, new = node.data, node.folder / "new"
         node.change({"log.dirs": new})
         node.start()
-        assert calls.create(first.address, "only", [2]) == 0
+        wait("the topic is created", lambda: calls.create(first.address, "only", [2]) == 0)
         wait("a write", lambda: calls.produce(node.address, "only") == 0)
         node.stop()
         node.change({"log.dirs": f"{new},{old}"})

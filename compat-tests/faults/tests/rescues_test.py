@@ -215,7 +215,7 @@ def test_a_replica_that_a_move_has_dropped_is_not_eligible_to_lead(new_cluster):
 
     def move(replicas):
         order = {"Name": "orders", "Partitions": [{"PartitionIndex": 0, "Replicas": replicas}]}
-        calls.ask(cluster[1].address, "AlterPartitionReassignments", {"TimeoutMs": 5000, "Topics": [order]}, 0)
+        calls.ask(cluster[1].address, "AlterPartitionReassignments", {"Topics": [order]}, 0)
 
     def state():
         return calls.partitions(cluster[1].address)["orders", 0]
