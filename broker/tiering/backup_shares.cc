@@ -26,6 +26,10 @@ void BackupShares::follow(const storage::KeeperNote& note) {
   if (member != note.members.end() && member->second.writer.token == writer.token)
     writer = member->second.writer;
   if (writer != report_.writer) {
+    // The note is missing or outdated. A later one may have the present name again, and its packs would then
+    // replace those of kept points. So the broker asks for a new name.
+    if (writer.joined_ms <= report_.writer.joined_ms)
+      writer = {0, static_cast<std::uint32_t>(parts_.shared.environment.random.next())};
     shares_.clear();
     writer_.reset();
     if (writer.joined_ms != 0) writer_.emplace(parts_.store, root_, writer);

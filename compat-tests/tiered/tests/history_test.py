@@ -301,6 +301,23 @@ def test_a_rest_beyond_the_history_erases_no_tiered_segment_at_once(start):
     log.wait_gone()
 
 
+def test_a_broker_that_has_missed_the_keeper_replaces_no_pack(start, tmp_path):
+    log = start("three", BACKUP, Folder(tmp_path / "store")).create(UNTIERED)
+    keeper = Log(log.service, log.store, "__remote_log_metadata")
+    eventually("the cluster has its id", keeper.leader)
+    keep_only(log, keeper.follower())
+    wait_backed_up(log.write(4).service)
+    packs = {one: one.read_bytes() for one in log.store.root.glob("barnabas-backups/*/records/*/[0-9]")}
+    [note] = log.store.root.glob("barnabas-backups/*/keeper")
+    for _ in range(200):
+        note.unlink(missing_ok=True)
+        time.sleep(0.005)
+    wait_backed_up(log.write(2).service)
+    assert packs
+    assert {one: one.read_bytes() for one in packs} == packs
+    assert "Read 6 records" in storage(log, "verify")
+
+
 def test_the_history_goes_on_after_a_clock_has_run_ahead(start, tmp_path):
     log = start("one", BACKUP, Folder(tmp_path / "store")).create(UNTIERED).write(2)
     wait_backed_up(log.service)
