@@ -63,6 +63,7 @@ struct History {
   std::map<std::string, Register> registers;
   std::set<std::int64_t> producer_ids;
   Time tombstone_time{};
+  std::optional<Time> producer_time;
   std::int64_t first_point_ms = INT64_MAX;  // of the backup, as far as the checks have seen
   std::int64_t last_number = 0;             // of a record or a group
   // The cluster was whole at that time, and since then faults have hit only the troubled nodes.

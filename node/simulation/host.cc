@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/options/all_options.h"
+#include "node/open_files.h"
 #include "node/server.h"
 #include "node/server_config.h"
 #include "node/simulation/report.h"
@@ -18,9 +19,15 @@ constexpr std::pair<std::string_view, const char*> kMechanisms[] = {
     {" is repaired", "repairs"},
 };
 
+std::size_t descriptors_beside_files(const Plan& plan) {
+  const OpenFilesShares shares = share_open_files(plan.open_files);
+  return static_cast<std::size_t>(plan.open_files) - shares.logs - shares.responses;
+}
+
 }  // namespace
 
-Host::Host(const Plan& plan, int id, Disk& store) : id_(id), settings_(plan.settings_of(id)), store_(store) {
+Host::Host(const Plan& plan, int id, Disk& store, Observer observer)
+    : id_(id), settings_(plan.settings_of(id)), most_descriptors_(descriptors_beside_files(plan)), store_(store), observer_(std::move(observer)) {
   for (int disk = 0; disk < plan.disks; ++disk) disks_.emplace_back(concat("/disk", disk), plan.sync_time);
 }
 
@@ -29,11 +36,12 @@ void Host::start() {
   Process& next = processes_.emplace_back();
   next.host = id_;
   next.clock_error = clock_error;
+  next.most_descriptors = most_descriptors_;
   next.exit = [this] { exit_with_error(); };
   phase_ = Phase::kStarting;
   trouble_ = "it is starting";
   last_words_.clear();
-  has_offline_directory_ = false;
+  has_offline_directory_ = is_removed_ = false;
   scheduler().spawn(next, [this] {
     run_server();
     last_words_.empty() ? kill() : exit_with_error();
@@ -51,11 +59,16 @@ void Host::run_server() {
   Server server(config->texts, {.files = mount(mounted)});
   server.on_other_cluster([&server](const std::string& reason) { server.set_trouble(reason); });
   if (const auto started = server.start(); !started) {
-    last_words_ += started.error();
+    is_removed_ = server.is_removed();
+    if (!is_removed_) last_words_ += started.error();
     return;
   }
-  for (phase_ = Phase::kServing; phase_ == Phase::kServing; scheduler().wait(this, scheduler().now() + 250ms))
+  for (phase_ = Phase::kServing; phase_ == Phase::kServing; scheduler().wait(this, scheduler().now() + 50ms)) {
     trouble_ = server.trouble();
+    if (trouble_.empty()) whole_since_ = std::min(whole_since_, scheduler().now());
+    observer_(server.metadata().get());
+    if ((is_removed_ = server.is_removed())) phase_ = Phase::kStopping;
+  }
   trouble_ = "it is stopping";
 }
 
@@ -92,9 +105,15 @@ void Host::lose_power(storage::CrashLoss loss) {
     if (auto* const socket = dynamic_cast<Socket*>(descriptor.get())) socket->vanish();
   kill();
   for (Disk& disk : disks_) disk.files->crash(loss);
+  whole_since_ = kNever;
 }
 
-void Host::read_log(std::string_view line) {
+void Host::note_lost_files() {
+  has_lost_files_ = true;
+  whole_since_ = kNever;
+}
+
+void Host::read_log(std::string_view line, std::set<std::string>& lost) {
   line.remove_prefix(line.find(']') + 2);
   note_detail(line);
   if (line.starts_with("FATAL")) last_words_ = line;
@@ -105,7 +124,7 @@ void Host::read_log(std::string_view line) {
     has_offline_directory_ = true;
   }
   for (const std::string& partition : damaged_)
-    if (line.contains(concat(partition, " has lost records"))) lost_.insert(partition);
+    if (line.contains(concat(partition, " has lost records"))) lost.insert(partition);
   const auto is_named = [line](const std::string& text) { return line.contains(text); };
   if (line.contains("is damaged at offset") && std::ranges::none_of(damaged_, is_named))
     violate("no_false_damage", concat("node ", id_, " logs ", line));

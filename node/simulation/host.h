@@ -8,26 +8,40 @@
 #include "node/simulation/plan.h"
 #include "node/simulation/system/disks.h"
 
+namespace barnabas::controller {
+class MetadataImage;
+}
+
 namespace barnabas::node::simulation {
 
 class Host {
  public:
-  // `store` holds the objects of tiered storage, for all hosts.
-  Host(const Plan& plan, int id, Disk& store);
+  using Observer = std::function<void(std::shared_ptr<const controller::MetadataImage>)>;
+
+  // `store` holds the objects of tiered storage, for all hosts. `observer` often gets the node's metadata.
+  Host(const Plan& plan, int id, Disk& store, Observer observer);
   Host(const Host&) = delete;
 
   int id() const { return id_; }
+  const Observer& observer() const { return observer_; }
   std::deque<Disk>& disks() { return disks_; }
   Process& process() { return processes_.back(); }  // the last one
   bool runs() const { return !processes_.empty() && processes_.back().state != Process::State::kEnded; }
   // Why the node is not ready; empty if it is.
   std::string trouble() const { return runs() ? trouble_ : "it does not run"; }
+  // Whether the last process has learned that the node is removed.
+  bool is_removed() const { return is_removed_; }
 
   void start();
   // Begins a clean stop. As the signal does, it ends a start at once.
   void stop();
   void kill();
   void lose_power(storage::CrashLoss loss);
+  // Call this when even synced files are lost.
+  void note_lost_files();
+  bool has_lost_files() const { return has_lost_files_; }
+  // When the node has become ready after its last loss of data. By then, the controller must know of the loss.
+  Time whole_since() const { return whole_since_; }
 
   // The node may exit, or take a directory offline, with a message that contains `text`.
   void excuse(std::string text) { excuses_.insert(std::move(text)); }
@@ -36,10 +50,8 @@ class Host {
   void expect_damage(std::string text) { damaged_.insert(std::move(text)); }
   const std::string& last_words() const { return last_words_; }
   bool has_offline_directory() const { return has_offline_directory_; }
-  // Whether the node has reported that no replica could supply some records of this partition.
-  bool has_lost(const std::string& partition) const { return lost_.contains(partition); }
-  // Judges a line that the node has logged.
-  void read_log(std::string_view line);
+  // Judges a line that the node has logged. `lost` gets the partitions whose records no replica could supply.
+  void read_log(std::string_view line, std::set<std::string>& lost);
 
  private:
   void run_server();
@@ -48,13 +60,16 @@ class Host {
 
   const int id_;
   const Settings settings_;
+  const std::size_t most_descriptors_;
   Disk& store_;
+  const Observer observer_;
   std::deque<Disk> disks_;
   std::deque<Process> processes_;
   enum class Phase : std::uint8_t { kStarting, kServing, kStopping } phase_ = Phase::kStarting;
   std::string trouble_, last_words_;
-  bool has_offline_directory_ = false;
-  std::set<std::string> excuses_, damaged_, lost_;
+  bool has_offline_directory_ = false, is_removed_ = false, has_lost_files_ = false;
+  Time whole_since_{};
+  std::set<std::string> excuses_, damaged_;
 };
 
 using Hosts = std::map<int, Host>;

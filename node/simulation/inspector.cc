@@ -51,7 +51,7 @@ void Inspector::require_readable(const Partition& partition, std::int64_t end) {
 }
 
 void Inspector::require_preferred_leaders() {
-  elect_preferred_leaders(client_);
+  elect_leaders(client_, Election::kPreferred);
   for (const int node : plan_.brokers)
     for (const auto& [partition, state] : client_.describe(node))
       if (state.leader_id != state.replica_nodes.at(0))

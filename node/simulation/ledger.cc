@@ -54,15 +54,16 @@ void Ledger::place(Sent& record, std::int64_t offset, int node) {
   if (const Sent* first = placed_.emplace(offset, &record).first->second; first != &record)
     refute("offsets_keep_their_content", node, concat(text, ", which had ", first->name));
   // A replica cannot recognize the retry of a batch that is deleted.
-  if (record.offset >= 0 && std::min(offset, record.offset) >= deletable())
+  if (record.offset >= 0 && std::min(offset, record.offset) >= deletable() && !record.may_be_forgotten())
     refute("once_and_in_order", node, concat(text, ", and it was at ", record.offset));
   record.offset = std::max(record.offset, offset);
   record.placed_at = scheduler().now();
   record.placed_by = node;
   auto& stream = streams_[record.stream];
   const auto own = stream.insert_or_assign(record.number, record.offset).first;
+  const bool may_be_forgotten = record.may_be_forgotten() || (own != stream.begin() && placed_.at(std::prev(own)->second)->may_be_forgotten());
   const auto check_order = [&](std::int64_t earlier, std::int64_t later) {
-    if (later < earlier && later >= deletable())
+    if (later < earlier && later >= deletable() && !may_be_forgotten)
       refute("once_and_in_order", node, concat(text, ", but ", earlier, " was sent before ", later));
   };
   if (own != stream.begin()) check_order(std::prev(own)->second, own->second);
@@ -134,9 +135,8 @@ const Sent* Ledger::successor_of(const LastValues& values) const {
 }
 
 bool Ledger::may_have_expired(const Sent& record, Time time) const {
-  const Time clock_error = times_reached("jump_clock") > 0 ? 40s : 0s;
   return cleanup_ == Cleanup::kCompaction && record.value.empty() &&
-         record.made_at + tombstone_time_ <= time + clock_error;
+         record.made_at + tombstone_time_ <= time + most_clock_error();
 }
 
 void Ledger::check_skipped(bool is_complete) const {

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "node/simulation/report.h"
 #include "node/simulation/system/scheduler.h"
 #include "protocol/messages/fetch_response.h"
 
@@ -30,6 +31,10 @@ struct Sent {
   std::int64_t offset = -1;
   Time made_at{}, placed_at = kNever;
   int placed_by = 0;  // the node that showed it first
+  // From then on, the producer may have expired, so that a broker recognizes neither a repeat nor a gap.
+  Time forgotten_at = kNever;
+
+  bool may_be_forgotten() const { return scheduler().now() + most_clock_error() >= forgotten_at; }
 };
 
 class Ledger {

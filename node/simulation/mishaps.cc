@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "node/simulation/clients/leak.h"
 #include "node/simulation/damage.h"
 #include "node/simulation/report.h"
 #include "node/simulation/system/sockets.h"
@@ -37,6 +38,8 @@ std::vector<Mishaps::Kind> Mishaps::possible_kinds() const {
   add(1, {"one_way_cut", &Mishaps::one_way_cut, Reach::kCluster});
   add(1, {"sever_connections", &Mishaps::sever_connections, Reach::kDelay});
   add(4, {"late_packets", &Mishaps::late_packets, Reach::kCluster});
+  add(24 * plan_.is_crowded, {"leaked_connections", &Mishaps::leaked_connections, Reach::kDelay});
+  add(2, {"no_descriptors", &Mishaps::no_descriptors, Reach::kCluster});
   add(2, {"slow_network", &Mishaps::slow_network, Reach::kSlow});
   add(1, {"clogged_network", &Mishaps::clogged_network, Reach::kCluster});
   add(1, {"slow_disk", &Mishaps::slow_disk, Reach::kCluster});
@@ -77,6 +80,17 @@ void Mishaps::begin_fault(int node) {
   begin(kind, node);
 }
 
+bool Mishaps::lose_machine(int node) {
+  if (has_damaged_ && node != victim_) return false;
+  Host& host = hosts_.at(victim_ = node);
+  host.kill();
+  host.note_lost_files();
+  ++downs_[node];
+  history_.troubled.insert(node);
+  of_episode_.push_back({{"lost_machine", &Mishaps::kill, Reach::kData}, node});
+  return true;
+}
+
 void Mishaps::try_restart() {
   const int node = dice_.element(lasting_).node;
   if (hosts_.at(node).runs()) begin({"restart", &Mishaps::restart, Reach::kNode}, node);
@@ -111,9 +125,12 @@ void Mishaps::tend() {
   for (auto& [id, host] : hosts_) {
     if (host.runs() && host.has_offline_directory() && lasting_.empty()) host.stop();
     if (host.runs() || downs_[id] > 0) continue;
-    if (!host.last_words().empty() && !dice_.one_in(5)) continue;  // A supervisor pauses after an error.
-    if (host.last_words().contains(kNeedsEmptyDisk))
+    // A supervisor pauses after an exit.
+    if ((!host.last_words().empty() || host.is_removed()) && !dice_.one_in(5)) continue;
+    if (host.last_words().contains(kNeedsEmptyDisk)) {
+      host.note_lost_files();
       for (Disk& disk : host.disks()) disk.replace();
+    }
     host.start();
   }
 }
@@ -311,6 +328,17 @@ Mishaps::Ending Mishaps::late_packets(Host& host) {
   };
 }
 
+Mishaps::Ending Mishaps::leaked_connections(Host& host) {
+  return leak_connections(host.id());
+}
+
+// Something else than Kafka's clients has used them up, such as another program of the machine.
+Mishaps::Ending Mishaps::no_descriptors(Host& host) {
+  ++host.process().shortages;
+  host.excuse("Too many open files");
+  return [&process = host.process()] { --process.shortages; };
+}
+
 Mishaps::Ending Mishaps::slow_network(Host& host) {
   return delay(host, 300ms, 0s);
 }
@@ -395,6 +423,7 @@ Mishaps::Ending Mishaps::absent_store(Host&) {
 
 Mishaps::Ending Mishaps::empty_disk(Host& host) {
   Ending end = shut_down(host);
+  host.note_lost_files();
   // A node with records refuses to start without its metadata, which is on the first disk.
   if (dice_.one_in(2))
     host.disks().back().replace();
@@ -405,6 +434,7 @@ Mishaps::Ending Mishaps::empty_disk(Host& host) {
 
 Mishaps::Ending Mishaps::old_copy(Host& host) {
   Ending end = shut_down(host);
+  host.note_lost_files();
   for (Disk& disk : host.disks()) {
     disk.replace();
     for (const auto& [path, content] : backups_.at(host.id()))
@@ -415,6 +445,7 @@ Mishaps::Ending Mishaps::old_copy(Host& host) {
 
 Mishaps::Ending Mishaps::damage(Host& host) {
   Ending end = shut_down(host);
+  host.note_lost_files();
   has_damaged_ = true;
   host.excuse(kNeedsEmptyDisk);
   for (Disk& disk : host.disks())

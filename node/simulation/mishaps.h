@@ -19,6 +19,10 @@ class Mishaps {
   void begin_episode();
   // Any other node than the victim is killed instead of losing data.
   void begin_fault(int node);
+  // The node becomes the victim, and never starts again. Returns false if another one must stay the victim.
+  bool lose_machine(int node);
+  // The node has left the cluster.
+  void forget(int node) { has_damaged_ &= node != victim_; }
   int victim() const { return victim_; }
   // Restarts a node whose fault lasts, as an operator would.
   void try_restart();
@@ -81,6 +85,8 @@ class Mishaps {
   Ending one_way_cut(Host& host);
   Ending sever_connections(Host& host);
   Ending late_packets(Host& host);
+  Ending leaked_connections(Host& host);
+  Ending no_descriptors(Host& host);
   Ending slow_network(Host& host);
   Ending clogged_network(Host& host);
   Ending slow_disk(Host& host);

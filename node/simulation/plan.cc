@@ -108,8 +108,10 @@ Plan::Plan(std::uint64_t own_seed) : seed(own_seed) {
   Dice dice(~seed);
   const Layout& layout = dice.element(kLayouts);
   brokers = layout.brokers;
-  controllers = layout.controllers;
+  controllers = first_controllers = layout.controllers;
+  copies = std::min<std::size_t>(3, brokers.size());
   for (int node = 1; has(brokers, node) || has(controllers, node); ++node) nodes.push_back(node);
+  last_founder = nodes.back();
   has_changing_voters = controllers.size() > 3 || (controllers.size() > 1 && dice.one_in(4));
   is_redundant = brokers.size() >= 3 && !dice.one_in(3);
   is_tiered = dice.one_in(brokers.size() > 1 ? 2 : 4);
@@ -124,6 +126,19 @@ Plan::Plan(std::uint64_t own_seed) : seed(own_seed) {
   window_bytes = dice.pick<std::size_t>({2000, 1 << 20, 1 << 20});
   for (const auto& [key, values] : kSettingValues) choices[key] = dice.element(values);
   tombstone_time = dice.pick<Time>({1s, 24h});
+  resizes = dice.one_in(4);
+  if (dice.one_in(6)) {
+    producer_time = 3s;
+    for (const char* key : {"producer.id.expiration.ms", "transactional.id.expiration.ms"})
+      choices[key] = concat(*producer_time / 1ms);
+    choices["producer.id.expiration.check.interval.ms"] = "500";
+    choices["transaction.remove.expired.transaction.cleanup.interval.ms"] = "500";
+  }
+  is_crowded = dice.one_in(6);
+  if (is_crowded && dice.one_in(2))
+    choices["max.connections"] = "100";
+  else if (is_crowded)
+    open_files = 320;
 }
 
 Settings Plan::settings_of(int node) const {
@@ -135,17 +150,17 @@ Settings Plan::settings_of(int node) const {
   };
   if (has(brokers, node)) add_role("broker", "PLAINTEXT", kBrokerPort);
   if (has(controllers, node)) add_role("controller", "CONTROLLER", kControllerPort);
-  for (const int id : controllers)
+  for (const int id : first_controllers)
     add_item(
         settings[has_changing_voters ? "controller.quorum.bootstrap.servers" : "controller.quorum.voters"],
         concat(has_changing_voters ? "" : concat(id, "@"), address_of(id), ":", kControllerPort));
   for (int disk = 0; disk < disks; ++disk) add_item(settings["log.dirs"], concat("/disk", disk, "/data"));
-  const std::string least = copies() == 3 ? "2" : "1";
+  const std::string least = copies == 3 ? "2" : "1";
   settings["min.insync.replicas"] = least;
-  settings["default.replication.factor"] = settings["offsets.topic.replication.factor"] = concat(copies());
+  settings["default.replication.factor"] = settings["offsets.topic.replication.factor"] = concat(copies);
   for (const std::string topic :
        {"transaction.state.log", "share.coordinator.state.topic", "rlmm.config.remote.log.metadata.topic"}) {
-    settings[topic + ".replication.factor"] = concat(copies());
+    settings[topic + ".replication.factor"] = concat(copies);
     settings[topic + ".min.isr"] = least;
   }
   settings["remote.log.storage.system.enable"] = concat(is_tiered);
@@ -167,7 +182,8 @@ std::string Plan::to_string() const {
   return concat("seed ", seed, ": brokers ", text_of(brokers), has_changing_voters ? ", changing" : ", fixed",
                 " voters ", text_of(controllers), disks > 1 ? ", two disks" : "",
                 is_redundant ? ", redundant" : "", is_tiered ? ", tiered" : "", is_synced() ? ", synced" : "",
-                tombstone_time < 1h ? ", tombstones expire" : "");
+                tombstone_time < 1h ? ", tombstones expire" : "", producer_time ? ", producers expire" : "",
+                is_crowded ? ", crowded" : "");
 }
 
 }  // namespace barnabas::node::simulation

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,14 +22,17 @@ std::string text_of(const Ids& ids);
 
 struct Plan {
   explicit Plan(std::uint64_t own_seed);
-  std::size_t copies() const { return std::min<std::size_t>(3, brokers.size()); }
   bool is_synced() const { return choices.at("barnabas.flush") == "group"; }
   Settings settings_of(int node) const;
   Settings topic_settings(bool may_be_tiered) const;
   std::string to_string() const;
 
   std::uint64_t seed;
-  Ids nodes, brokers, controllers;
+  Ids nodes, brokers, controllers;  // Only a Resizer changes them.
+  Ids first_controllers;
+  int last_founder = 0;
+  std::size_t copies = 0;
+  bool resizes = false;
   bool has_changing_voters = false;
   // Every partition keeps three replicas, and a quorum three voters. Only then may a node lose data.
   bool is_redundant = false;
@@ -41,7 +45,10 @@ struct Plan {
   int interruption_odds = 0;
   Time latency{}, sync_time{}, longest_rest{};
   Time tombstone_time{};  // delete.retention.ms
+  std::optional<Time> producer_time;  // Producer ids and transactional ids expire after it.
   std::size_t window_bytes = 0;
+  bool is_crowded = false;  // Either max.connections or open_files is low.
+  int open_files = 1024;
   Settings choices;
 };
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "node/simulation/system/dice.h"
 #include "common/strings/text.h"
 
 namespace barnabas::node::simulation {
@@ -18,6 +19,10 @@ void note_step(const std::string& text);
 // Counts that the round has reached a mechanism or a goal.
 void reach(const std::string& counter);
 int times_reached(const std::string& counter);
+// By how much the clocks of two hosts may have differed.
+inline Time most_clock_error() {
+  return times_reached("jump_clock") > 0 ? 40s : 0s;
+}
 
 // Prints the counters and the hash.
 [[noreturn]] void pass();

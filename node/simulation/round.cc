@@ -5,8 +5,10 @@
 #include "common/logging.h"
 #include "node/simulation/backup_check.h"
 #include "node/simulation/clients/requests.h"
+#include "node/simulation/copy_check.h"
 #include "node/simulation/inspector.h"
 #include "node/simulation/mishaps.h"
+#include "node/simulation/resizer.h"
 
 namespace barnabas::node::simulation {
 namespace {
@@ -47,9 +49,10 @@ class Round {
  public:
   explicit Round(const Plan& plan) : plan_(plan) {
     history_.tombstone_time = plan.tombstone_time;
+    history_.producer_time = plan.producer_time;
     the_network().latency = plan.latency;
     the_network().window_bytes = plan.window_bytes;
-    for (const int id : plan.nodes) hosts_.try_emplace(id, plan, id, store_);
+    for (const int id : plan.nodes) hosts_.try_emplace(id, plan, id, store_, std::bind_front(&CopyCheck::see, &copies_));
     set_log_sink([this](std::string_view line) { read_log(scheduler().process().host, line); });
     for (const auto& [key, value] : plan.choices) note_detail(concat(key, "=", value));
   }
@@ -70,7 +73,7 @@ class Round {
 
  private:
   void read_log(int node, std::string_view line) {
-    hosts_.at(node).read_log(line);
+    hosts_.at(node).read_log(line, lost_partitions_);
     if (line.contains("This controller is no voter") && mishaps_.has_undone_empty_disk(node))
       lost_vote_ = node;
   }
@@ -100,7 +103,7 @@ class Round {
   void create_topics() {
     const auto create = [this](const char* topic, std::size_t count, Settings settings, bool may_be_tiered) {
       std::vector<Ids> replicas(count);
-      for (Ids& ids : replicas) ids = dice_.sample(plan_.brokers, plan_.copies());
+      for (Ids& ids : replicas) ids = dice_.sample(plan_.brokers, plan_.copies);
       settings.merge(plan_.topic_settings(may_be_tiered));
       await(concat(topic, " is created"), [&] { create_topic(client_, topic, replicas, settings); });
     };
@@ -154,6 +157,10 @@ class Round {
     add(dice_.one_in(5), "streams_heartbeats", 200ms, streams_group(scene_));
     add(shares, "share_fetches", 200ms, share_consumer(scene_));
     add(true, "random_reads", 80ms, random_reader(scene_));
+    if (!plan_.resizes) return;
+    auto resizer = std::make_unique<Resizer>(plan_, history_, hosts_, store_);
+    resizer_ = resizer.get();
+    add(true, "resizing_steps", 600ms, std::move(resizer));
   }
 
   // Every workload completes a step. The operator may have left kRenewed deleted.
@@ -176,6 +183,7 @@ class Round {
     await("the cluster is whole", [this] {
       // The node cannot tell that its empty disk has removed the vote, and asks the operator.
       if (lost_vote_) add_voter(client_, describe_quorum(client_), *lost_vote_);
+      if (resizer_ != nullptr) resizer_->require_removed(client_, mishaps_);
       inspector_.require_whole();
     });
     lost_vote_.reset();
@@ -197,6 +205,7 @@ class Round {
 
   void begin_fault(int node) {
     mishaps_.begin_fault(node);
+    copies_.check_voters();
     pause();
   }
 
@@ -241,7 +250,9 @@ class Round {
     history_.troubled.clear();
     pass_time(dice_.up_to(2s));
     await_whole();
+    if (resizer_ != nullptr) resizer_->maybe_add_node();
     mishaps_.begin_episode();
+    if (resizer_ != nullptr) resizer_->maybe_remove_node(mishaps_);
     (this->*dice_.pick({&Round::scatter_faults, &Round::roll_faults, &Round::pile_faults}))();
     const bool is_long = dice_.one_in(mishaps_.lasting() > 2 ? 2 : 5);
     for (; mishaps_.lasting() > 1; pause()) end_fault();
@@ -292,11 +303,8 @@ class Round {
 
   // A batch whose only copy is lost cannot be stored in order if the producer's next one has stayed.
   void judge(const Refusal& refusal) const {
-    const auto has_reported = [&](const auto& entry) {
-      return entry.second.has_lost(refusal.partition.to_string());
-    };
     if (!history_.ledgers.at(refusal.partition).is_passed_over(*refusal.record) ||
-        std::ranges::none_of(hosts_, has_reported))
+        !lost_partitions_.contains(refusal.partition.to_string()))
       violate("producers_are_served", refusal.text);
   }
 
@@ -319,7 +327,7 @@ class Round {
     await("the disks are right", [this] { inspector_.read_disks(); });
   }
 
-  const Plan& plan_;
+  Plan plan_;
   Dice& dice_ = scheduler().dice();
   const bool has_pipeline_ = dice_.one_in(3),
              has_unclean_topic_ = plan_.brokers.size() > 1 && dice_.one_in(4);
@@ -330,7 +338,10 @@ class Round {
   Client client_{plan_};
   Mishaps mishaps_{plan_, hosts_, store_, history_};
   Inspector inspector_{scene_, hosts_, client_};
+  CopyCheck copies_{plan_, hosts_, history_};
+  Resizer* resizer_ = nullptr;  // of a runner
   std::optional<int> lost_vote_;
+  std::set<std::string> lost_partitions_;
   std::list<Runner> runners_;  // The operator is the first, and the writer of kPlain the second.
 };
 

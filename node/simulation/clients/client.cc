@@ -16,7 +16,7 @@ void require_success(std::int16_t code, std::string_view what) {
   if (code != 0) throw Setback{concat(what, " gets ", protocol::error_name(error)), error};
 }
 
-Connection::Connection(int node) {
+Connection::Connection(int node, const char* client_id) : client_id_(client_id) {
   socket_->connect({node, kBrokerPort});
 }
 
@@ -27,7 +27,7 @@ void Connection::send_frame(protocol::ApiKey api, std::int16_t version,
   writer.int16(static_cast<std::int16_t>(api));
   writer.int16(version);
   writer.int32(++unanswered_);
-  writer.string("simulated", false);
+  writer.string(client_id_, false);
   writer.unsigned_varint(0);
   encode(writer);
   Buffer frame = writer.finish().to_buffer();

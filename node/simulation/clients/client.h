@@ -33,7 +33,7 @@ void require_success(std::int16_t code, std::string_view what);
 // Takes only the flexible versions of requests.
 class Connection {
  public:
-  explicit Connection(int node);
+  explicit Connection(int node, const char* client_id = "simulated");
   ~Connection() { socket_->close(); }
   Connection(const Connection&) = delete;
 
@@ -59,6 +59,7 @@ class Connection {
   SharedBytes receive_frame(std::string_view name, Time deadline);
 
   const std::shared_ptr<Socket> socket_ = std::make_shared<Socket>(kClientHost);
+  const char* const client_id_;
   int unanswered_ = 0;
 };
 

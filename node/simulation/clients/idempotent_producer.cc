@@ -18,6 +18,7 @@ class IdempotentProducer final : public Workload {
   void step() override {
     if (stream_ && topic_ == kRenewed && !client_.states().contains(stream_->partition())) give_up();
     if (waiting_.empty()) {
+      maybe_rest_until_expiry();
       choose_stream();
       for (int left = dice_.pick({1, 1, 2, 5}); left > 0; --left) waiting_.push_back(stream_->next_batch());
     }

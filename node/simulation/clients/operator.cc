@@ -48,7 +48,7 @@ class Operator final : public Workload {
     if (plan_.brokers.size() > 1 && dice_.one_in(2))
       all.insert(all.end(), 3, {"change_nodes", &Operator::change_nodes});
     if (plan_.disks > 1) all.push_back({"move_to_disk", &Operator::move_to_disk});
-    if (plan_.has_changing_voters) all.insert(all.end(), 5, {"change_voter", &Operator::change_voter});
+    if (plan_.has_changing_voters && !plan_.resizes) all.insert(all.end(), 5, {"change_voter", &Operator::change_voter});
     operations_ = dice_.sample(all, dice_.pick<std::size_t>({1, 2, 3, 5, all.size()}));
   }
 
@@ -104,7 +104,7 @@ class Operator final : public Workload {
 
   Ids any_replicas() {
     return dice_.sample(plan_.brokers,
-                        dice_.between(plan_.is_redundant ? plan_.copies() : 1, plan_.copies()));
+                        dice_.between(plan_.is_redundant ? plan_.copies : 1, plan_.copies));
   }
 
   // It leaves most records, so that losses still show.
@@ -162,7 +162,7 @@ class Operator final : public Workload {
                                                           text_of(*wanted.replicas), request, 0);
   }
 
-  // A round keeps its nodes, so a removal is only planned.
+  // It only plans a removal. A Resizer carries one out, and needs a broker to spare.
   void change_nodes() {
     using enum controller::balance::Change;
     const auto kind = dice_.pick({kRebalance, kRebalance, kFactor, kFactor, kCancel, kThrottle, kRemove});
@@ -172,7 +172,7 @@ class Operator final : public Workload {
     request.node_id = dice_.element(plan_.nodes);
     request.topic = dice_.pick({kPlain, kKeyed});
     request.replication_factor = static_cast<std::int16_t>(
-        dice_.between(plan_.is_redundant ? plan_.copies() : 1, plan_.brokers.size()));
+        dice_.between(plan_.is_redundant ? plan_.copies : 1, plan_.resizes ? plan_.copies : plan_.brokers.size()));
     request.throttle = dice_.pick({-1, 0, 200'000});
     note_detail(concat("The operator asks for the change ", static_cast<int>(kind), " with ", request.topic,
                        " and the factor ", request.replication_factor));
@@ -220,7 +220,7 @@ class Operator final : public Workload {
         value, [&] { configure(client_, Resource::kTopic, topic, row.first, value); });
   }
 
-  void elect() { elect_preferred_leaders(client_); }
+  void elect() { elect_leaders(client_, Election::kPreferred); }
 
   // Both rates are above that of the producers.
   void throttle() {
@@ -267,7 +267,7 @@ class Operator final : public Workload {
   std::vector<Operation> operations_;
   const Ids lasting_voters_ = dice_.sample(plan_.controllers, plan_.is_redundant ? 3 : 0);
   std::vector<Uuid> renewed_;
-  bool has_used_planner_ = false;  // Then the controller chooses replicas, too.
+  bool has_used_planner_ = plan_.resizes;  // Then the controller chooses replicas, too.
 };
 
 }  // namespace

@@ -52,6 +52,7 @@ class SessionReader final : public Workload {
   using Workload::Workload;
 
   void step() override {
+    if (!has(plan_.brokers, node_)) node_ = client_.any_broker();
     protocol::FetchRequest request = new_fetch(500);
     request.session_epoch = std::exchange(epoch_, 0);  // Any failure begins a new session.
     request.session_id = session_;
@@ -88,7 +89,7 @@ class SessionReader final : public Workload {
   }
 
  private:
-  const int node_ = client_.any_broker();
+  int node_ = client_.any_broker();
   std::int32_t session_ = 0, epoch_ = 0;
   std::map<Partition, std::int64_t> positions_, told_;
 };

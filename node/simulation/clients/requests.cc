@@ -78,8 +78,9 @@ void add_voter(Client& client, const protocol::DescribeQuorumResponse::Partition
   }
 }
 
-void elect_preferred_leaders(Client& client) {
+void elect_leaders(Client& client, Election kind) {
   protocol::ElectLeadersRequest request;
+  request.election_type = std::to_underlying(kind);
   request.topic_partitions.reset();
   request.timeout_ms = kWaitMs;
   client.exchange<protocol::ElectLeadersResponse>(client.any_broker(), request, 2);

@@ -18,7 +18,8 @@ void configure(Client& client, Resource kind, const std::string& name, const std
 protocol::DescribeQuorumResponse::PartitionData describe_quorum(Client& client);
 // Does nothing unless `node` is an observer that has caught up.
 void add_voter(Client& client, const protocol::DescribeQuorumResponse::PartitionData& quorum, int node);
-void elect_preferred_leaders(Client& client);
+enum class Election : std::int8_t { kPreferred, kUnclean };
+void elect_leaders(Client& client, Election kind);
 
 std::int64_t list_offset(Client& client, const Partition& partition, std::int64_t timestamp);
 // With read_committed, and without partitions.

@@ -30,7 +30,7 @@ class ShareConsumer final : public Workload {
     configure(client_, Resource::kGroup, kShareGroup, "share.auto.offset.reset", "earliest");
     configure(client_, Resource::kGroup, kShareGroup, "errors.deadletterqueue.topic.name", kDeadLetters);
     try {
-      create_topic(client_, kDeadLetters, {dice_.sample(plan_.brokers, plan_.copies())},
+      create_topic(client_, kDeadLetters, {dice_.sample(plan_.brokers, plan_.copies)},
                    {{"errors.deadletterqueue.group.enable", "true"}});
     } catch (const Setback& setback) {
       // The creation is repeated if the operator has just removed the active controller.

@@ -35,6 +35,9 @@ Stream::Batch Stream::next_batch(Transaction* transaction) {
                                 .value = std::string(dice.pick<std::size_t>({0, 10, 10, 40, 150}), 'v'),
                                 .stream = name,
                                 .transaction = transaction});
+    // An open transaction keeps its producer.
+    if (history_.producer_time && producer_id_ >= 0 && transaction == nullptr)
+      record.forgotten_at = known_at_ + *history_.producer_time;
     const records::HeaderView header{record.name, std::nullopt};
     builder.add(scheduler().wall_ms(), as_bytes(record.key),
                 record.value.empty() ? std::nullopt : std::optional(as_bytes(record.value)), {&header, 1});
@@ -67,7 +70,7 @@ void Stream::settle(const Batch& batch, const protocol::ProduceResponse& respons
   const std::string text =
       concat(first.name, " of producer ", first.stream, " with sequence ",
              records::BatchView(batch.bytes).base_sequence(), " to ", partition_, " on node ", node);
-  if (is_oldest && is_about_sequence(code) && ledger_.deletable() == 0) {
+  if (is_oldest && is_about_sequence(code) && ledger_.deletable() == 0 && !first.may_be_forgotten()) {
     const Refusal refusal{partition_, &first, concat(text, " gets ", protocol::error_name(code))};
     if (history_.damaged[partition_.to_string()].empty()) violate("producers_are_served", refusal.text);
     history_.refusals.push_back(refusal);
@@ -77,6 +80,8 @@ void Stream::settle(const Batch& batch, const protocol::ProduceResponse& respons
       first.placed_at < batch.sent_at + kWaitMs * 1ms - 300ms && first.placed_at > batch.sent_at)
     violate("producers_are_served", text + " times out, although that node has long shown it");
   require_success(protocol::wire(code), text);
+  if (first.made_at - known_at_ > history_.producer_time.value_or(kNever)) reach("writes_after_expiry");
+  if (is_oldest) known_at_ = first.made_at;
   note_detail(concat(text, " has offset ", answer.base_offset));
   for (std::int64_t offset = answer.base_offset; Sent * record : batch.records)
     ledger_.place(*record, offset++, node);

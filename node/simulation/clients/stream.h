@@ -33,6 +33,7 @@ class Stream {
   const std::int64_t producer_id_;
   const std::int16_t epoch_;
   std::int32_t sequence_ = 0;
+  Time known_at_ = scheduler().now();  // the time in the last acknowledged batch
 };
 
 bool is_about_sequence(ErrorCode code);

@@ -13,12 +13,17 @@
 
 namespace barnabas::node::simulation {
 
+bool Transactor::may_have_expired() const {
+  return plan_.producer_time && scheduler().now() + most_clock_error() >= changed_at_ + *plan_.producer_time;
+}
+
 // Only a time-out may fence the producer, or a late InitProducerId without an epoch, which looks like that
 // of a successor.
 void Transactor::check_refusal(const Setback& setback) {
   using enum protocol::ErrorCode;
   may_fence_itself_ |= safe_until_ == 0s && setback.code == kNetworkException;
   if (may_fence_itself_ || scheduler().now() >= safe_until_ || times_reached("jump_clock") > 0) return;
+  if (setback.code == kInvalidProducerIdMapping && may_have_expired()) return;
   for (const ErrorCode fatal :
        {kProducerFenced, kInvalidProducerEpoch, kInvalidTxnState, kInvalidProducerIdMapping})
     if (setback.code == fatal) violate("producers_are_served", concat(name_, ": ", setback.text));
@@ -62,7 +67,9 @@ Request Transactor::identified() const {
 }
 
 void Transactor::adopt(std::int64_t id, std::int16_t epoch) {
-  if (id_ >= 0 && (id != id_ || epoch <= epoch_))
+  if (id_ >= 0 && id != id_ && may_have_expired())
+    reach("expired_transactional_ids");
+  else if (id_ >= 0 && (id != id_ || epoch <= epoch_))
     violate("nothing_goes_back", concat(name_, " gets ", id, "/", epoch, " after ", id_, "/", epoch_));
   id_ = id;
   epoch_ = epoch;
@@ -82,12 +89,15 @@ void Transactor::initialize() {
     safe_until_ = kNever;
   }
   request.transaction_timeout_ms = timeout_ms_;
+  const Time asked_at = scheduler().now();
   const auto given = tell_coordinator<protocol::InitProducerIdResponse>(request, 4);
   adopt(given.producer_id, given.producer_epoch);
+  changed_at_ = asked_at;
   safe_until_ = kNever;
 }
 
 Transaction& Transactor::begin() {
+  maybe_rest_until_expiry();
   if (std::exchange(is_open_, true) || is_spoiled_) initialize();
   safe_until_ = scheduler().now() + timeout_ms_ * 1ms;
   return history_.transactions.emplace_back();
@@ -145,10 +155,12 @@ void Transactor::end(Transaction& transaction, bool commits) {
   auto request = identified<protocol::EndTxnRequest>();
   request.committed = commits;
   if (commits) transaction.outcome = Transaction::Outcome::kUnknown;
+  const Time asked_at = scheduler().now();
   const auto answer = tell_coordinator<protocol::EndTxnResponse>(request, is_old_ ? 3 : 5);
   if (commits) transaction.outcome = Transaction::Outcome::kCommitted;
   note_detail(concat(name_, commits ? " has committed" : " has aborted", " as producer ", id_, "/", epoch_));
   if (!is_old_) adopt(answer.producer_id, answer.producer_epoch);
+  changed_at_ = asked_at;
   is_open_ = false;
 }
 

@@ -25,6 +25,7 @@ class Transactor : public Workload {
   const std::string name_;
 
  private:
+  bool may_have_expired() const;
   void check_refusal(const Setback& setback);
   template <class Response, class Request>
   Response tell_coordinator(const Request& request, std::int16_t version);
@@ -38,6 +39,7 @@ class Transactor : public Workload {
   std::int16_t epoch_ = -1;
   std::int32_t timeout_ms_ = 0;
   Time safe_until_{};  // 0 during InitProducerId without an epoch
+  Time changed_at_{};  // The coordinator has changed the state of the id since then.
   bool may_fence_itself_ = false;
   bool is_open_ = false, is_spoiled_ = true;
   std::map<Partition, Stream> streams_;

@@ -30,6 +30,10 @@ class Workload {
   void maybe_lose_answer() {
     if (dice_.one_in(8)) throw Setback{"the answer is lost", ErrorCode::kCoordinatorNotAvailable};
   }
+  // Call this between two writes.
+  void maybe_rest_until_expiry() {
+    if (plan_.producer_time && dice_.one_in(30)) scheduler().sleep(*plan_.producer_time + dice_.up_to(1s));
+  }
 
   const Plan& plan_;
   History& history_;

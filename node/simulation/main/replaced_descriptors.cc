@@ -9,6 +9,7 @@
 
 #include "common/assert.h"
 #include "node/simulation/main/replaced.h"
+#include "node/simulation/report.h"
 #include "node/simulation/system/sockets.h"
 #include "node/simulation/system/stalls.h"
 
@@ -20,6 +21,8 @@ constexpr std::uint32_t kSubnet = 10U << 24;
 
 int add(std::shared_ptr<Descriptor> descriptor) {
   auto& all = scheduler().process().descriptors;
+  if (all.size() >= scheduler().process().most_descriptors)
+    violate("nodes_keep_running", "the connections have left no descriptor for files");
   int number = kFirstDescriptor;
   for (auto at = all.begin(); at != all.end() && at->first == number; ++at) ++number;
   all[number] = std::move(descriptor);
@@ -135,6 +138,7 @@ REPLACE(int, getaddrinfo, const char* host, const char* service, const addrinfo*
 
 REPLACE(int, socket, int family, int, int) {
   if (family != AF_INET) return with_errno(-EAFNOSUPPORT);
+  if (scheduler().process().shortages > 0) return with_errno(-EMFILE);
   return add(std::make_shared<Socket>(scheduler().process().host));
 }
 REPLACE(int, bind, int number, const sockaddr_in* address, socklen_t) {
@@ -147,6 +151,7 @@ REPLACE(int, listen, int number, int) {
   return with_errno(find<Socket>(number).listen());
 }
 REPLACE(int, accept4, int number, sockaddr_in* address, socklen_t* size, int) {
+  if (scheduler().process().shortages > 0) return with_errno(-EMFILE);
   const auto accepted = find<Socket>(number).accept();
   if (!accepted) return with_errno(-EAGAIN);
   tell(accepted->remote(), address, size);

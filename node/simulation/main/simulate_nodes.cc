@@ -21,13 +21,13 @@ void set_limit(int resource, rlim_t most) {
 }
 
 // The nodes size their pools and caches by the machine. A turn also passes fastest on one processor.
-void level_machine() {
+void level_machine(const Plan& plan) {
   cpu_set_t own{};
   CPU_SET(::sched_getcpu(), &own);
   ::sched_setaffinity(0, sizeof own, &own);
   const sched_param priority{};
   ::sched_setscheduler(0, SCHED_BATCH, &priority);  // The next thread runs only when this one waits.
-  set_limit(RLIMIT_NOFILE, 1024);
+  set_limit(RLIMIT_NOFILE, static_cast<rlim_t>(plan.open_files));
 }
 
 void report_signals() {
@@ -49,8 +49,8 @@ int main(int count, char** arguments) {
     std::fputs("usage: simulate_nodes SEED [--log]\n", stderr);
     return 2;
   }
-  level_machine();
   const Plan plan(*seed);
+  level_machine(plan);
   Scheduler turns(*seed, plan.interruption_odds, plan.longest_rest);
   begin_report(plan.to_string(), shows_log);
   report_signals();

@@ -91,12 +91,18 @@ class Mounts final : public storage::FileSystem {
     Disk& disk = disk_of(path);
     return access_disk(disk, access, [&] { return (*disk.files.*method)(path, more...); });
   }
+  template <class Method, class... More>
+  auto pass_with_descriptor(Access access, Method method, Path path, const More&... more)
+      -> decltype(pass(access, method, path, more...)) {
+    if (scheduler().process().shortages > 0) return std::unexpected(storage::IoError{EMFILE, "opening " + path});
+    return pass(access, method, path, more...);
+  }
 
  public:
   explicit Mounts(std::vector<Disk*> disks) : disks_(std::move(disks)) {}
 
   IoResult<std::shared_ptr<storage::File>> open(Path path, storage::OpenMode mode) override {
-    auto file = pass(mode == storage::OpenMode::kRead ? Access::kRead : Access::kChange, &FileSystem::open,
+    auto file = pass_with_descriptor(mode == storage::OpenMode::kRead ? Access::kRead : Access::kChange, &FileSystem::open,
                      path, mode);
     if (!file) return file;
     return std::make_shared<MountedFile>(disk_of(path), std::move(*file));
@@ -105,7 +111,7 @@ class Mounts final : public storage::FileSystem {
     return pass(Access::kRead, &FileSystem::info, path);
   }
   IoResult<std::vector<storage::DirectoryEntry>> list(Path path) override {
-    auto entries = pass(Access::kRead, &FileSystem::list, path);
+    auto entries = pass_with_descriptor(Access::kRead, &FileSystem::list, path);
     if (!entries) return entries;
     return scheduler().dice().sample(std::move(*entries));
   }
@@ -123,9 +129,9 @@ class Mounts final : public storage::FileSystem {
     return pass(Access::kChange, &FileSystem::remove_directory, path);
   }
   IoResult<void> sync_directory(Path path) override {
-    return pass(Access::kSync, &FileSystem::sync_directory, path);
+    return pass_with_descriptor(Access::kSync, &FileSystem::sync_directory, path);
   }
-  IoResult<void> sync_all(Path path) override { return pass(Access::kSync, &FileSystem::sync_all, path); }
+  IoResult<void> sync_all(Path path) override { return pass_with_descriptor(Access::kSync, &FileSystem::sync_all, path); }
   bool is_shared(Path) override { return false; }
   // A host runs one process at a time, and a killed one could not release a lock.
   IoResult<std::unique_ptr<storage::FileLock>> lock(Path path) override {

@@ -42,7 +42,6 @@ Scheduler::Scheduler(std::uint64_t seed, int interruption_odds, Time longest_res
 }
 
 Time Scheduler::time_of_day() const {
-  constexpr Time kMidnight = 1'798'761'600s;  // So the times in the log count from the start, too.
   return kMidnight + now_ + process().clock_error;
 }
 

@@ -31,7 +31,9 @@ struct Process {
   Time next_stall{};   // The next thread that is interrupted rests for so long.
   std::function<void()> exit;
   std::weak_ptr<Executor> executor;
-  std::map<int, std::shared_ptr<Descriptor>> descriptors;
+  std::map<int, std::shared_ptr<Descriptor>> descriptors;  // without files
+  std::size_t most_descriptors = SIZE_MAX;
+  int shortages = 0;  // While this is above 0, no descriptor is left, also for files.
   std::vector<Thread*> held;  // They could run if the process were not frozen.
 };
 
@@ -42,6 +44,7 @@ class Scheduler {
   // A node's thread is interrupted at one in `interruption_odds` of its locks and system calls.
   Scheduler(std::uint64_t seed, int interruption_odds, Time longest_rest);
   Scheduler(const Scheduler&) = delete;
+  static constexpr Time kMidnight = 1'798'761'600s;  // So the times in the log count from the start, too.
   static Scheduler* instance() { return instance_; }
 
   Time now() const { return now_; }

@@ -28,7 +28,7 @@ struct Link {
 };
 
 struct Network {
-  static constexpr int kHosts = 6;
+  static constexpr int kHosts = 7;
   Link& link(int from, int to) { return links[{from, to}]; }
 
   Time latency = 200us;  // the longest on a sound link

@@ -1,0 +1,106 @@
+#include "node/simulation/copy_check.h"
+
+#include <algorithm>
+
+#include "common/topic_partition.h"
+#include "records/batch.h"
+
+namespace barnabas::node::simulation {
+namespace {
+
+std::vector<storage::DirectoryEntry> entries_of(storage::SimulatedFileSystem& files, const std::string& folder) {
+  return files.list(folder).value_or(std::vector<storage::DirectoryEntry>());
+}
+
+// The names of segments and snapshots begin with an offset.
+std::int64_t end_in_folder(storage::SimulatedFileSystem& files, const std::string& folder) {
+  constexpr std::size_t kDigits = 20;
+  std::int64_t end = 0;
+  std::string last;
+  for (const storage::DirectoryEntry& entry : entries_of(files, folder)) {
+    if (entry.name.ends_with(".log")) last = std::max(last, entry.name);
+    if (entry.name.ends_with(".log") || entry.name.ends_with(".checkpoint"))
+      end = std::max(end, parse_number<std::int64_t>(entry.name.substr(0, kDigits)).value_or(0));
+  }
+  if (last.empty()) return end;
+  const Buffer content = files.content(folder + "/" + last).value();
+  records::BatchSplitter splitter(content);
+  for (records::BatchView batch; splitter.next(batch) == records::SplitOutcome::kBatch;)
+    end = std::max(end, batch.last_offset() + 1);
+  return end;
+}
+
+// During a move between disks, the folder has a suffix for a moment.
+std::int64_t end_on_disks(Host& host, const std::string& partition) {
+  std::int64_t end = 0;
+  for (Disk& disk : host.disks())
+    for (const storage::DirectoryEntry& entry : entries_of(*disk.files, disk.path + "/data"))
+      if (entry.name == partition || entry.name.starts_with(partition + "."))
+        end = std::max(end, end_in_folder(*disk.files, concat(disk.path, "/data/", entry.name)));
+  return end;
+}
+
+}  // namespace
+
+void CopyCheck::see(Image image) {
+  if (image->offset() <= newest_->offset()) return;
+  check_moves(*image);
+  newest_ = std::move(image);
+  for (const auto& [id, host] : hosts_)
+    if (std::exchange(found_since_[id], host.whole_since()) != host.whole_since())
+      std::erase_if(found_ends_, [id](const auto& one) { return one.first.second == id; });
+  // The state held when its last record was written, however late a node has learned of it.
+  const Time time = newest_->timestamp_ms() * 1ms - Scheduler::kMidnight - most_clock_error();
+  for (const auto& [partition, ledger] : history_.ledgers)
+    if (const auto topic = newest_->topic(partition.topic_id);
+        topic && topic->partition(partition.number) != nullptr && partition.topic != kRenewed)
+      check_replicas(partition, *topic->partition(partition.number), time);
+}
+
+void CopyCheck::check_replicas(const Partition& partition, const controller::PartitionImage& state,
+                               Time time) {
+  const std::int64_t promised = history_.ledgers.at(partition).placed_end(time);
+  const std::string name = partition.to_string();
+  for (const Ids* nodes : {&state.isr, &state.elr})
+    for (const int node : *nodes) {
+      const auto host = hosts_.find(node);
+      if (host == hosts_.end() || host->second.whole_since() > time || history_.damaged.at(name).contains(node))
+        continue;
+      std::int64_t& end = found_ends_[{partition, node}];
+      if (end < promised && (end = end_on_disks(host->second, name)) < promised)
+        violate("candidates_are_complete",
+                concat(name, " ends at offset ", end, " on node ", node, ", but had reached ", promised, " at ",
+                       time / 1ms, " ms. In sync are ", text_of(state.isr), ", and eligible ",
+                       text_of(state.elr)));
+    }
+}
+
+void CopyCheck::check_moves(const controller::MetadataImage& next) const {
+  next.for_each_topic([this](const auto& topic) {
+    const auto earlier = newest_->topic(topic->id);
+    for (int number = 0; earlier && earlier != topic && number < earlier->partition_count(); ++number) {
+      const controller::PartitionImage &before = *earlier->partition(number), &now = *topic->partition(number);
+      const auto has_left = [&now](int node) { return !now.has_replica(node); };
+      if (now.partition_epoch != before.partition_epoch + 1 || std::ranges::none_of(before.replicas, has_left))
+        continue;
+      const std::size_t least = plan_.copies == 3 && topic->name != kUnclean ? 2 : 1;
+      // A canceled move only drops its new replicas.
+      const bool is_canceled = std::ranges::any_of(before.adding_replicas, has_left);
+      if (!is_canceled && now.isr.size() < std::min({least, now.replicas.size(), before.isr.size()}))
+        violate("moves_keep_copies", concat(topic->name, "-", number, " had ", text_of(before.isr),
+                                            " in sync, and has only ", text_of(now.isr), " after its move"));
+    }
+  });
+}
+
+void CopyCheck::check_voters() const {
+  if (plan_.has_changing_voters) return;
+  const auto may_have_all = [this](int node) {
+    Host& host = hosts_.at(node);
+    return host.has_lost_files() || end_on_disks(host, concat(kMetadataTopic, "-0")) > newest_->offset();
+  };
+  if (2 * std::ranges::count_if(plan_.controllers, may_have_all) <= std::ssize(plan_.controllers))
+    violate("candidates_are_complete", concat("no majority has the metadata up to offset ", newest_->offset()));
+}
+
+}  // namespace barnabas::node::simulation
