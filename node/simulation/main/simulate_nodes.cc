@@ -20,13 +20,11 @@ void set_limit(int resource, rlim_t most) {
   ::setrlimit(resource, &limit);
 }
 
-// The nodes size their pools and caches by the machine. A turn also passes fastest on one processor.
+// The nodes size their pools and caches by the machine.
 void level_machine(const Plan& plan) {
   cpu_set_t own{};
   CPU_SET(::sched_getcpu(), &own);
   ::sched_setaffinity(0, sizeof own, &own);
-  const sched_param priority{};
-  ::sched_setscheduler(0, SCHED_BATCH, &priority);  // The next thread runs only when this one waits.
   set_limit(RLIMIT_NOFILE, static_cast<rlim_t>(plan.open_files));
 }
 

@@ -1,32 +1,27 @@
 #include "node/simulation/system/scheduler.h"
 
 #include <dlfcn.h>
-#include <semaphore.h>
-#include <sys/syscall.h>
-#include <unistd.h>
 
-#include <cerrno>
 #include <optional>
 #include <utility>
 
 #include "common/assert.h"
+#include "node/simulation/system/fiber.h"
 
 namespace barnabas::node::simulation {
 
 // It is never freed: the threads of a killed process wait until the program ends.
 struct Thread {
-  Thread(Process& owner, int own_number) : process(owner), number(own_number) { ::sem_init(&turn, 0, 0); }
-  void await_turn() {
-    while (::sem_wait(&turn) != 0) continue;
-  }
+  Thread(Process& owner, int own_number, std::unique_ptr<Fiber> own_fiber)
+      : process(owner), number(own_number), fiber(std::move(own_fiber)) {}
 
   Process& process;
   const int number;
-  sem_t turn{};
+  std::unique_ptr<Fiber> fiber;
   std::function<void()> work;
   std::multimap<const void*, Thread*>::iterator place;
   std::optional<std::multimap<Time, std::function<void()>>::iterator> timer;
-  bool was_woken = false;
+  bool was_woken = false, has_ended = false;
 };
 
 void* original_function(const char* name) {
@@ -37,7 +32,7 @@ Scheduler::Scheduler(std::uint64_t seed, int interruption_odds, Time longest_res
     : dice_(seed),
       interruption_odds_(interruption_odds),
       longest_rest_(longest_rest),
-      current_(new Thread(clients_, 1)) {
+      current_(new Thread(clients_, 1, std::make_unique<Fiber>())) {
   instance_ = this;
 }
 
@@ -54,34 +49,25 @@ int Scheduler::thread_number() const {
 }
 
 pthread_t Scheduler::spawn(Process& process, std::function<void()> work) {
-  static const auto create = original<decltype(::pthread_create)>("pthread_create");
-  auto* const thread = new Thread(process, ++thread_count_);
+  auto* const thread = new Thread(process, ++thread_count_, std::make_unique<Fiber>(&Scheduler::run));
   thread->work = std::move(work);
-  pthread_t handle{};
-  const int error = create(&handle, nullptr, &Scheduler::run, thread);
-  ASSERT(error == 0);
-  unfinished_[handle] = thread;
+  unjoined_[thread->fiber->handle()] = thread;
   ready_.push_back(thread);
-  return handle;
+  return thread->fiber->handle();
 }
 
-void* Scheduler::run(void* thread) {
-  Thread& self = *static_cast<Thread*>(thread);
-  self.await_turn();
-  static const auto system_call = original<decltype(::syscall)>("syscall");
+void Scheduler::run() {
+  Thread& self = *instance_->current_;
   self.work();
-  instance_->unfinished_.erase(::pthread_self());
-  instance_->wake(thread);
-  ::sem_post(&instance_->choose().turn);
-  // After a return, the destructors of thread-local objects would run beside the next turn.
-  system_call(SYS_exit, 0);
-  return nullptr;
+  self.has_ended = true;
+  instance_->wake(&self);
+  instance_->pass_turn();
 }
 
 void Scheduler::join(pthread_t handle) {
-  static const auto free_stack = original<decltype(::pthread_join)>("pthread_join");
-  if (const auto found = unfinished_.find(handle); found != unfinished_.end()) wait(found->second);
-  free_stack(handle, nullptr);
+  Thread& thread = *unjoined_.extract(handle).mapped();
+  if (!thread.has_ended) wait(&thread);
+  thread.fiber.reset();
 }
 
 void Scheduler::thaw(Process& process) {
@@ -161,13 +147,8 @@ Thread& Scheduler::choose() {
 }
 
 void Scheduler::pass_turn() {
-  const int error = errno;
   Thread& self = *current_;
-  if (Thread& next = choose(); &next != &self) {
-    ::sem_post(&next.turn);
-    self.await_turn();
-  }
-  errno = error;
+  if (Thread& next = choose(); &next != &self) self.fiber->switch_to(*next.fiber);
 }
 
 }  // namespace barnabas::node::simulation

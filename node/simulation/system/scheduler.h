@@ -1,4 +1,4 @@
-// Runs real threads one at a time, in virtual time. The seed chooses the next thread.
+// Runs threads one at a time, in virtual time. The seed chooses the next thread.
 #pragma once
 
 #include <pthread.h>
@@ -77,7 +77,7 @@ class Scheduler {
   std::int64_t turns() const { return turns_; }
 
  private:
-  static void* run(void* thread);
+  static void run();
   Thread& choose();
   void pass_turn();
 
@@ -91,7 +91,7 @@ class Scheduler {
   Process clients_;
   Thread* current_;
   int thread_count_ = 1;
-  std::map<pthread_t, Thread*> unfinished_;
+  std::map<pthread_t, Thread*> unjoined_;
   std::vector<Thread*> ready_;
   std::multimap<const void*, Thread*> waiting_;
   std::multimap<Time, std::function<void()>> timers_;
