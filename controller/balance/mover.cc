@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "common/logging.h"
 #include "common/strings/text.h"
 #include "controller/balance/moves.h"
 #include "controller/balance/obstacles.h"
@@ -11,6 +12,8 @@
 namespace barnabas::controller::balance {
 
 namespace {
+
+const Logger mover_logger("controller.Balancer");
 
 constexpr std::size_t kMaxRunningMoves = 50;
 // Moves that copy nothing end at once.
@@ -60,7 +63,14 @@ void Mover::start_waiting(const Situation& now, std::vector<Move>& running, Meta
 MetadataRecords Mover::advance(const Situation& now, std::int64_t now_ms) {
   MetadataRecords records;
   std::vector<Move> running;
-  for (Move& move : running_moves(now)) {
+  std::vector<Move> own = running_moves(now);
+  for (const Move& move : moves_blocked_by_removal(now, own)) {
+    if (has_lost_target(now, move, now_ms) && revert_move(now, move, records))
+      mover_logger.warn("The reassignment of ", move.name, " is canceled, because it needs a removed node");
+    else
+      complete_move(now, move, records);
+  }
+  for (Move& move : own) {
     if (has_lost_target(now, move, now_ms) && revert_move(now, move, records)) {
       is_whole_ = false;
     } else if (complete_move(now, move, records)) {

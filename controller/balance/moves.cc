@@ -105,6 +105,20 @@ std::vector<Move> running_moves(const Situation& now) {
   return moves;
 }
 
+std::vector<Move> moves_blocked_by_removal(const Situation& now, const std::vector<Move>& running) {
+  NodeIds dead;
+  for (const Intent& intent : now.intents)
+    if (intent.change == Change::kRemove && !now.image->broker_active(intent.node)) dead.push_back(intent.node);
+  std::vector<Move> moves;
+  if (dead.empty()) return moves;
+  now.for_each_partition([&](const TopicImage& topic, std::int32_t number, const PartitionImage& partition) {
+    if (!is_moving(partition)) return;
+    Move move{{topic.name, number}, topic.id, all_but(partition.replicas, partition.adding_replicas), final_replicas(partition)};
+    if (all_but(move.to, dead) != move.to && std::ranges::count(running, move.name, &Move::name) == 0) moves.push_back(std::move(move));
+  });
+  return moves;
+}
+
 void note_moves(const Situation& now, const std::vector<Move>& running, MetadataRecords& records) {
   std::map<std::string, std::optional<std::string>> moves, directories;
   for (const Move& move : running) {

@@ -10,6 +10,8 @@ inline constexpr const char* kMoveNotes = "barnabas.moves";
 
 // Leaves out the moves that have ended, or that a user has replaced or cancelled.
 std::vector<Move> running_moves(const Situation& now);
+// The other reassignments, as far as they wait for a node that is down and being removed.
+std::vector<Move> moves_blocked_by_removal(const Situation& now, const std::vector<Move>& running);
 // Makes the notes list exactly these moves.
 void note_moves(const Situation& now, const std::vector<Move>& running, MetadataRecords& records);
 

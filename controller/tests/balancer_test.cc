@@ -403,6 +403,22 @@ TEST_F(BalancerTest, ARemovalNeedsNoDeadBroker) {
   EXPECT_THAT(partition().replicas, UnorderedElementsAre(1, 2, 4));
 }
 
+TEST_F(BalancerTest, AReassignmentOfAUserDoesNotWaitForARemovedNode) {
+  start(5);
+  create("keeps", {1, 2, 3});
+  create("adds", {1, 2, 4});
+  ReassignPartitionsCommand command;
+  command.partitions = {{"keeps", 0, NodeIds{4, 2, 3}}, {"adds", 0, NodeIds{1, 2, 3}}};
+  node.run([&](const auto& now) { return node.active->reassignments().alter(now, command); });
+  kill(3);
+  ASSERT_TRUE(remove(3));
+  finish();
+  EXPECT_EQ(partition("keeps").isr.size(), 3u);
+  EXPECT_TRUE(partition("keeps").has_replica(4));
+  EXPECT_THAT(partition("adds").replicas, UnorderedElementsAre(1, 2, 4));
+  EXPECT_EQ(image()->broker(3), nullptr);
+}
+
 TEST_F(BalancerTest, AMoveToABrokerThatStaysDownGetsAnotherTarget) {
   start(3);
   create("t", {1});
