@@ -108,7 +108,6 @@ std::string conflict_cure(const node::ServerConfig& config) {
       conflict_file(config));
 }
 
-// Runs until a signal or its removal, or until the node meets another cluster.
 // Another directory may have living replicas. A controller that knows no other would found a cluster again.
 bool may_erase(const node::Server& server, const node::ServerConfig& config) {
   const auto roles = config.texts.find("process.roles");
@@ -122,6 +121,7 @@ bool may_erase(const node::Server& server, const node::ServerConfig& config) {
   return is_safe;
 }
 
+// Runs until a signal or its removal, or until the node meets another cluster.
 Result<End, std::string> run_node(node::ServerConfig config, const node::Server::Prepare& prepare,
                                   const std::function<void()>& on_wait, StopSignals& signals,
                                   std::int64_t began_ns) {

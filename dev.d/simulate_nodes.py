@@ -21,7 +21,9 @@ REPEATED = 10  # Each seed that this divides runs twice.
 # A run with --check fails unless it has reached all of these.
 MECHANISMS = ("truncations", "journal_replays", "repairs", "cleanings", "snapshot_downloads", "remote_reads",
               "added_voters", "move_to_disk", "restored_backups", "restored_points", "collected_points",
-              "restored_deletions", "service_during_faults", "counted_pipelines", "expired_tombstones")
+              "restored_deletions", "service_during_faults", "counted_pipelines", "expired_tombstones",
+              "added_nodes", "removed_nodes", "removed_dead_nodes", "writes_after_expiry", "crowdings",
+              "expired_transactional_ids", "fenced_zombies", "unclean_losses", "trapped_joins")
 
 
 @dataclass

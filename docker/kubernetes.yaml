@@ -46,6 +46,7 @@ spec:
         runAsUser: 1000
         runAsGroup: 1000
         fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch # Otherwise each start of a pod walks the whole volume.
         runAsNonRoot: true
         seccompProfile: {type: RuntimeDefault}
       topologySpreadConstraints:

@@ -138,7 +138,7 @@ std::optional<Admission> ConnectionLimits::admit(const std::string& listener, co
 }
 
 bool ConnectionLimits::make_room(const Seat& newcomer, const Reached& reached, bool is_essential) {
-  constexpr std::int64_t kIdleNs = 5'000'000'000;  // longer than the pause between two heartbeats
+  constexpr std::int64_t kIdleNs = 6'000'000'000;  // longer than the default pause between two heartbeats
   // As in Kafka, the applications of one address count as one client for its limit.
   if (!is_essential && reached.address != nullptr) return false;
   const auto* largest = seats_.largest([&](const ConnectionSeats::Holding& one) {
@@ -149,9 +149,12 @@ bool ConnectionLimits::make_room(const Seat& newcomer, const Reached& reached, b
       (!is_essential && std::ssize(largest->second) < seats_.count_of(newcomer.holder) + 2))
     return false;
   const auto activity = [](const Seat* seat) { return seat->active_at_ns.load(std::memory_order_relaxed); };
-  Seat* const idlest = *std::ranges::min_element(largest->second, {}, activity);
+  Seat* const idlest = *std::ranges::min_element(largest->second, {}, [&](const Seat* seat) {
+    return std::pair(seat->awaits_answer.load(std::memory_order_relaxed), activity(seat));
+  });
   // A leak with a new name for each connection looks like many small applications.
-  if (!is_essential && activity(&newcomer) - activity(idlest) < kIdleNs) return false;
+  if (!is_essential && (idlest->awaits_answer || activity(&newcomer) - activity(idlest) < kIdleNs))
+    return false;
   move(*idlest, Seat::State::kDismissed);
   return true;
 }

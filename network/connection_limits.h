@@ -138,6 +138,7 @@ class Admission {
   bool introduce(const Introduction& client) { return limits_->introduce(*seat_, client); }
   bool is_stranger() const { return seat_->is_stranger; }
   void note_request(std::int64_t now_ns) { seat_->active_at_ns.store(now_ns, std::memory_order_relaxed); }
+  void set_awaits_answer(bool awaits) { seat_->awaits_answer.store(awaits, std::memory_order_relaxed); }
 
  private:
   std::shared_ptr<ConnectionLimits> limits_;

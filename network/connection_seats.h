@@ -33,6 +33,7 @@ struct Seat {
   std::function<void()> dismiss = {};     // has the connection closed soon
   std::list<Seat*>::iterator place = {};  // among those of its holder, while it is seated
   std::atomic<bool> is_stranger = false;  // a guest that has not introduced itself
+  std::atomic<bool> awaits_answer = false;
   std::atomic<std::int64_t> active_at_ns = 0;
 };
 

@@ -167,6 +167,7 @@ void SocketConnection::settle(std::uint64_t sequence, ResponseOutcome&& outcome)
 void SocketConnection::settle_first(ResponseOutcome&& outcome) {
   pending_.pop_front();
   ++first_pending_;
+  if (admission_) admission_->set_awaits_answer(!pending_.empty());
   if (outcome.pause.count() > 0) pause_requests(outcome.pause);
   if (outcome.kind == ResponseOutcome::Kind::kNothing) return;
   if (outcome.kind == ResponseOutcome::Kind::kSend) {
@@ -255,6 +256,7 @@ ResponseSlot SocketConnection::begin_request() {
   progress_bytes_ = 0;
   group_->frames_in.add(1);
   admission_->note_request(active_at_ns_);
+  admission_->set_awaits_answer(true);
   const std::uint64_t sequence = next_request();
   pending_.emplace_back();
   return {shared_from_this(), sequence};

@@ -103,6 +103,19 @@ HttpServices::HttpServices(Parts parts)
 
 HttpServices::~HttpServices() = default;
 
+// If the ports cannot all have their usual connections, each gets the same part of them.
+void HttpServices::limit_connections(http::ServerOptions& options) const {
+  const auto layers = parts_.configs.layers();
+  const std::size_t usual = http::ServerOptions().connections_max;
+  std::size_t wanted = usual;
+  if (has_service(*layers, "barnabas.registry.listeners")) wanted += usual;
+  if (has_service(*layers, "barnabas.rest.listeners")) wanted += services::rest_proxy::kMaxConnections;
+  if (!layers->list("barnabas.metrics.listeners").empty()) wanted += usual;
+  if (!redpanda_addresses(*layers, parts_.listeners).empty()) wanted += usual;
+  options.connections_max = std::clamp<std::size_t>(options.connections_max * parts_.descriptors / wanted, 1,
+                                                    options.connections_max);
+}
+
 Result<void, std::string> HttpServices::choose_schemas() {
   const auto layers = parts_.configs.layers();
   client::RegistryTransport transport;
@@ -141,6 +154,7 @@ Result<void, std::string> HttpServices::open_admin() {
 
   http::ServerOptions options = admin_options(*layers, parts_.listeners);
   if (options.listeners.empty()) return {};
+  limit_connections(options);
   if (auto added = add_certificate(options); !added) return added;
   KeptEndpoint* const kept = parts_.kept_endpoint;
   if (options.access.token.empty()) {
@@ -183,6 +197,7 @@ Result<void, std::string> HttpServices::open_redpanda(const http::Access& access
   const auto layers = parts_.configs.layers();
   http::ServerOptions options{.listeners = redpanda_addresses(*layers, parts_.listeners)};
   if (options.listeners.empty()) return {};
+  limit_connections(options);
   if (auto added = add_certificate(options, "redpanda"); !added) return added;
   // In Redpanda, this port leads to no records or schemas.
   const services::RedpandaPort port{
@@ -274,6 +289,7 @@ void HttpServices::open_metrics() {
                               .access = service_access(*layers, parts_.listeners)};
   if (options.listeners.empty()) return;
   metrics_router_ = services::make_exporter(*service_);
+  limit_connections(options);
   if (const auto added = add_certificate(options); !added) return http_logger.warn(added.error());
   auto started = http::Server::start(options, metrics_router_);
   if (!started) return http_logger.warn(started.error(), ". The address is from barnabas.metrics.listeners");
@@ -301,6 +317,7 @@ Result<void, std::string> HttpServices::open_other(std::unique_ptr<http::Server>
   options.listeners = layers->list(key);
   options.access = service_access(*layers, parts_.listeners);
   options.access.token = token();
+  limit_connections(options);
   if (auto added = add_certificate(options, name); !added) return added;
   const std::string login = layers->text("admin.authentication") == "basic"
                                 ? "basic"

@@ -46,6 +46,7 @@ class HttpServices {
     const dispatch::OpenConnections& connections;
     network::IoThreads& threads;
     KeptEndpoint* kept_endpoint;  // in place of a server of its own; null without controls for tests
+    std::size_t descriptors;      // for the connections of all ports
   };
   using Logins = std::vector<std::shared_ptr<const security::ListenerLogin>>;
 
@@ -82,6 +83,7 @@ class HttpServices {
   client::RegistryClient* schemas() const { return schemas_.get(); }
 
  private:
+  void limit_connections(http::ServerOptions& options) const;
   Result<void, std::string> choose_schemas();
   Result<std::vector<std::string>, std::string> listen_for_admin(const http::ServerOptions& options);
   Result<void, std::string> add_certificate(http::ServerOptions& options, std::string_view service = {});

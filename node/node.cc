@@ -53,11 +53,13 @@ bool Node::is_removed(Directories wanted) const {
   const auto image = shared_.metadata.get();
   if (!controller::was_ever_removed(*image, node_id())) return false;
   std::vector<Uuid> directories = shared_.logs.log_dirs().online_ids();
-  directories.push_back(shared_.logs.metadata_directory_id());
+  const bool are_all_online = directories.size() >= shared_.logs.log_dirs().all().size();
+  // A broker registers only the directories of its replicas.
+  if (wanted == Directories::kAny || !is_broker())
+    directories.push_back(shared_.logs.metadata_directory_id());
   const auto is_removed = [&](const Uuid& id) { return controller::was_removed(*image, node_id(), id); };
   if (wanted == Directories::kAny) return std::ranges::any_of(directories, is_removed);
-  return directories.size() > shared_.logs.log_dirs().all().size() &&
-         std::ranges::all_of(directories, is_removed);
+  return are_all_online && std::ranges::all_of(directories, is_removed);
 }
 
 void Node::publish(const std::shared_ptr<const controller::MetadataImage>& image,

@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::int64_t kMaxLogs = 8000;
 constexpr std::int64_t kResponsesEnough = 512;  // from here on, their share grows more slowly
+constexpr std::int64_t kHttpEnough = 2500;
 constexpr std::int64_t kMaxRest = 1000;
 constexpr rlim_t kTableSize = 16'384;
 
@@ -33,11 +34,14 @@ void raise_open_files_limit() {
 
 OpenFilesShares share_open_files(std::int64_t limit) {
   if (limit <= 0) limit = std::numeric_limits<std::int64_t>::max();
+  const std::int64_t http = std::min(limit / 8, kHttpEnough);
+  limit -= http;
   const std::int64_t responses = std::max(limit / 32, std::min(limit / 8, kResponsesEnough));
   const std::int64_t logs = std::clamp<std::int64_t>(limit / 2 - responses, 1, kMaxLogs);
   const std::int64_t rest = std::min(limit / 8, kMaxRest);
   return {.logs = static_cast<std::size_t>(logs),
           .responses = static_cast<std::size_t>(responses),
+          .http = static_cast<std::size_t>(http),
           .connections = std::max<std::int64_t>(1, limit - logs - responses - rest)};
 }
 

@@ -14,7 +14,8 @@ void raise_open_files_limit();
 struct OpenFilesShares {
   std::size_t logs = 0;          // kept open by the log manager
   std::size_t responses = 0;     // segment files that unsent fetch responses keep open
-  std::int64_t connections = 0;  // on the Kafka listeners; the rest is for syncs, checkpoints and HTTP
+  std::size_t http = 0;          // the connections of all HTTP ports
+  std::int64_t connections = 0;  // on the Kafka listeners; the rest is for syncs, checkpoints and other nodes
 };
 // Divides `limit` open files; 0 means that the limit is unknown and counts as unlimited.
 OpenFilesShares share_open_files(std::int64_t limit);

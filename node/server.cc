@@ -151,8 +151,8 @@ Result<void, std::string> Server::join() {
                           std::bind_front(&dispatch::RequestLog::name_of, &node_->parts().request_log)});
   if (zookeeper_security_ != nullptr) zookeeper_security_->attach(*node_);
   resources_.limits->set_address_rates(node_->parts().client_quotas.address_rates());
-  http_ = std::make_unique<HttpServices>(
-      HttpServices::Parts{*node_, configs_, endpoints_, connections_, *threads_, kept_endpoint_});
+  http_ = std::make_unique<HttpServices>(HttpServices::Parts{*node_, configs_, endpoints_, connections_,
+                                                             *threads_, kept_endpoint_, open_files_.http});
   if (auto opened = http_->open_admin(); !opened) return opened;
   if (auto started = node_->start(); !started) return started;
   http_->explain_start(nullptr);

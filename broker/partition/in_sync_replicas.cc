@@ -59,10 +59,13 @@ void InSyncReplicas::lead(const controller::PartitionImage& image, std::int32_t 
   epoch_start_ = log_end;
   followers_.clear();
   next_proposal_ms_ = kLongAgo;
+  partition_epoch_ = -1;
   update(image, now_ms);
 }
 
 void InSyncReplicas::update(const controller::PartitionImage& image, std::int64_t now_ms) {
+  // The reply to a proposal may have overtaken the metadata log.
+  if (image.partition_epoch < partition_epoch_) return;
   set_followers(image, now_ms);
   // The same state can come by the metadata log after the reply to a proposal.
   if (image.partition_epoch != partition_epoch_) proposed_.clear();

@@ -515,11 +515,12 @@ void ReplicaFetcher::match_range(const ReplicaKey& key, std::int32_t leader_epoc
                             ", this replica ended at ", own_end, ": continuing at ",
                             partition->log().log_end_offset(),
                             done ? std::string() : concat("; failed: ", done.error().message));
-        self->environment_.loop->post([self, key, leader_epoch, keeps_higher_epoch] {
+        self->environment_.loop->post([self, key, leader_epoch, keeps_higher_epoch, has_failed = !done] {
           self->due_.insert(key);
           if (const auto found = self->sources_.find(key); found != self->sources_.end()) {
             Source& source = found->second;
-            source.not_before = {};
+            source.not_before =
+                has_failed ? self->time() + self->settings_.backoff : decltype(source.not_before)();
             if (keeps_higher_epoch && source.leader_epoch == leader_epoch)
               source.epoch_check = EpochCheck::kOff;
           }

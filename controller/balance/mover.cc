@@ -64,12 +64,11 @@ MetadataRecords Mover::advance(const Situation& now, std::int64_t now_ms) {
   MetadataRecords records;
   std::vector<Move> running;
   std::vector<Move> own = running_moves(now);
-  for (const Move& move : moves_blocked_by_removal(now, own)) {
-    if (has_lost_target(now, move, now_ms) && revert_move(now, move, records))
-      mover_logger.warn("The reassignment of ", move.name, " is canceled, because it needs a removed node");
-    else
-      complete_move(now, move, records);
-  }
+  for (const Move& move : moves_blocked_by_removal(now, own))
+    if (!complete_move(now, move, records) && (has_copied(now, move) || has_lost_target(now, move, now_ms)) &&
+        revert_move(now, move, records))
+      mover_logger.warn("The reassignment of ", move.name,
+                        " is canceled, because it cannot end and holds up a removal");
   for (Move& move : own) {
     if (has_lost_target(now, move, now_ms) && revert_move(now, move, records)) {
       is_whole_ = false;

@@ -41,16 +41,6 @@ bool end_move_with(const Situation& now, const Move& move, const NodeIds& replic
   return true;
 }
 
-// Whether the reassignment lacks nothing but old replicas that cannot catch up.
-bool has_copied(const Situation& now, const Move& move) {
-  const PartitionImage& partition = *now.partition_of(move);
-  const auto is_awaited = [&](std::int32_t id) {
-    return !contains(move.from, id) || (now.image->broker_active(id) && !now.has_failed(id, partition) &&
-                                        !now.is_full(id, partition.directory_of(id)));
-  };
-  return is_moving(partition) && std::ranges::none_of(all_but(move.to, partition.isr), is_awaited);
-}
-
 // Names the directories of the replicas that begin empty. Returns whether there are any.
 bool assign_planned(const Situation& now, const Move& move, protocol::PartitionChangeRecord& change) {
   const PartitionImage& partition = *now.partition_of(move);
@@ -108,13 +98,18 @@ std::vector<Move> running_moves(const Situation& now) {
 std::vector<Move> moves_blocked_by_removal(const Situation& now, const std::vector<Move>& running) {
   NodeIds dead;
   for (const Intent& intent : now.intents)
-    if (intent.change == Change::kRemove && !now.image->broker_active(intent.node)) dead.push_back(intent.node);
+    if (intent.change == Change::kRemove && !now.image->broker_active(intent.node))
+      dead.push_back(intent.node);
   std::vector<Move> moves;
   if (dead.empty()) return moves;
   now.for_each_partition([&](const TopicImage& topic, std::int32_t number, const PartitionImage& partition) {
     if (!is_moving(partition)) return;
-    Move move{{topic.name, number}, topic.id, all_but(partition.replicas, partition.adding_replicas), final_replicas(partition)};
-    if (all_but(move.to, dead) != move.to && std::ranges::count(running, move.name, &Move::name) == 0) moves.push_back(std::move(move));
+    Move move{{topic.name, number},
+              topic.id,
+              all_but(partition.replicas, partition.adding_replicas),
+              final_replicas(partition)};
+    if (all_but(move.to, dead) != move.to && std::ranges::count(running, move.name, &Move::name) == 0)
+      moves.push_back(std::move(move));
   });
   return moves;
 }
@@ -161,6 +156,15 @@ MoveStart start_move(const Situation& now, const Move& move, MetadataRecords& re
   const bool runs = !receivers.empty() || change.removing_replicas;
   if (assign_planned(now, move, change) || move.to != move.from) records.emplace_back(std::move(change));
   return runs ? MoveStart::kRuns : MoveStart::kIsDone;
+}
+
+bool has_copied(const Situation& now, const Move& move) {
+  const PartitionImage& partition = *now.partition_of(move);
+  const auto is_awaited = [&](std::int32_t id) {
+    return !contains(move.from, id) || (now.image->broker_active(id) && !now.has_failed(id, partition) &&
+                                        !now.is_full(id, partition.directory_of(id)));
+  };
+  return is_moving(partition) && std::ranges::none_of(all_but(move.to, partition.isr), is_awaited);
 }
 
 bool has_lost_target(const Situation& now, const Move& move, std::int64_t now_ms) {

@@ -20,6 +20,8 @@ MoveStart start_move(const Situation& now, const Move& move, MetadataRecords& re
 // Whether a copy of a running move is on a broker that stays down or is being removed, or in a directory that
 // has failed or stays full.
 bool has_lost_target(const Situation& now, const Move& move, std::int64_t now_ms);
+// Whether the reassignment lacks nothing but old replicas that cannot catch up.
+bool has_copied(const Situation& now, const Move& move);
 // These three end a running move, unless that would drop replicas that the partition needs.
 bool revert_move(const Situation& now, const Move& move, MetadataRecords& records);
 // For a move that waits only for old replicas that cannot catch up.

@@ -28,7 +28,8 @@ std::string obstacle_of(const Situation& now, const Move& move) {
   const PartitionImage* partition = now.partition_of(move);
   if (partition == nullptr) return {};
   if (!partition->has_leader())
-    return concat("Partition ", move.name, " has no leader. Start a broker that has its records. If none can "
+    return concat("Partition ", move.name,
+                  " has no leader. Start a broker that has its records. If none can "
                   "start, accept a possible loss with barnabas leader-election --election-type unclean.");
   for (const std::int32_t id : awaited_brokers(move, *partition)) {
     if (!now.image->broker_active(id)) return concat("It waits for broker ", id, ", which is down.");

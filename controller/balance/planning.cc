@@ -181,9 +181,12 @@ std::string unfinished_part(const Situation& now, const Intent& intent) {
   });
   if (offline > 0)
     return concat("It waits for ", counted(offline, "partition"),
-                  " without a leader. Start a broker that has the records. If none can start, accept a possible loss with "
+                  " without a leader. Start a broker that has the records. If none can start, accept a "
+                  "possible loss with "
                   "barnabas leader-election --election-type unclean, or restore or delete the topic.");
-  if (moving > 0) return concat("It waits for another reassignment of ", counted(moving, "partition"), ". barnabas reassign-partitions --list shows it.");
+  if (moving > 0)
+    return concat("It waits for another reassignment of ", counted(moving, "partition"),
+                  ". barnabas reassign-partitions --list shows it.");
   return others > 0 ? concat("It cannot move ", counted(others, "partition"), " yet, and tries again.") : "";
 }
 

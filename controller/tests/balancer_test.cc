@@ -407,10 +407,12 @@ TEST_F(BalancerTest, AReassignmentOfAUserDoesNotWaitForARemovedNode) {
   start(5);
   create("keeps", {1, 2, 3});
   create("adds", {1, 2, 4});
+  create("shrinks", {3, 1, 2});
   ReassignPartitionsCommand command;
-  command.partitions = {{"keeps", 0, NodeIds{4, 2, 3}}, {"adds", 0, NodeIds{1, 2, 3}}};
-  node.run([&](const auto& now) { return node.active->reassignments().alter(now, command); });
+  command.partitions = {
+      {"keeps", 0, NodeIds{4, 2, 3}}, {"adds", 0, NodeIds{1, 2, 3}}, {"shrinks", 0, NodeIds{3, 1}}};
   kill(3);
+  node.run([&](const auto& now) { return node.active->reassignments().alter(now, command); });
   ASSERT_TRUE(remove(3));
   finish();
   EXPECT_EQ(partition("keeps").isr.size(), 3u);

@@ -143,6 +143,7 @@ class ShardHost : public std::enable_shared_from_this<ShardHost<C>> {
   void watch_late_reads() REQUIRES(mutex_);
   void serve_late_reads();
   void await_confirmation(Outbox& outbox) REQUIRES(mutex_);
+  void confirm_when_committed();
   void confirmed();
   // Blocks on the disk.
   Result<std::unique_ptr<C>, ErrorCode> replay_log() const;
@@ -162,12 +163,15 @@ class ShardHost : public std::enable_shared_from_this<ShardHost<C>> {
   void run_all_due(Outbox& outbox) REQUIRES(mutex_);
   static void send(Outbox& outbox);
 
+  static constexpr std::chrono::milliseconds kRetryPause{200};
+
   const HostEnvironment environment_;
   const std::int32_t partition_;
   const MakeCore make_;
   mutable Mutex mutex_;  // never held while an answer is called
   Condition load_ended_;
   bool load_running_ GUARDED_BY(mutex_) = false;
+  bool has_failed_load_ GUARDED_BY(mutex_) = false;
   Phase phase_ GUARDED_BY(mutex_) = Phase::kAbsent;
   std::int32_t leader_epoch_ GUARDED_BY(mutex_) = -1;
   std::unique_ptr<C> core_ GUARDED_BY(mutex_);

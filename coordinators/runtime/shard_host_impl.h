@@ -122,17 +122,15 @@ void ShardHost<C>::load(std::int32_t leader_epoch, ErrorCode error) {
       core_->loaded(now(), effects);
       carry_out(std::move(effects), outbox);
       end_operation(outbox);
-    } else if (phase_ == Phase::kLoading && core.error() == ErrorCode::kCoordinatorLoadInProgress) {
-      constexpr std::chrono::milliseconds kUntilRepaired(200);
-      environment_.scheduler.after(kUntilRepaired, [weak = this->weak_from_this(), leader_epoch] {
+    } else if (phase_ == Phase::kLoading) {
+      // A repair or a shortage ends without a new epoch. Any lasting error costs this broker the partition.
+      if (core.error() != ErrorCode::kCoordinatorLoadInProgress && !std::exchange(has_failed_load_, true))
+        host_detail::host_logger.error("Partition ", partition_, " of ", environment_.topic,
+                                       " could not be loaded under epoch ", leader_epoch, ": ",
+                                       protocol::error_name(core.error()), ". The broker keeps trying");
+      environment_.scheduler.after(kRetryPause, [weak = this->weak_from_this(), leader_epoch] {
         if (const auto self = weak.lock()) self->load_again(leader_epoch);
       });
-    } else if (phase_ == Phase::kLoading) {
-      host_detail::host_logger.error("Partition ", partition_, " of ", environment_.topic,
-                                     " could not be loaded under epoch ", leader_epoch, ": ",
-                                     protocol::error_name(core.error()));
-      phase_ = Phase::kAbsent;
-      leader_epoch_ = -1;
     }
     load_ended_.notify_all();
   }
@@ -360,11 +358,22 @@ void ShardHost<C>::finish(const PendingPtr& pending, ErrorCode error, Outbox& ou
 template <Core C>
 void ShardHost<C>::await_confirmation(Outbox& outbox) {
   ++unconfirmed_;
-  outbox.emplace_back([this] {
-    environment_.log.when_committed(partition_, [weak = this->weak_from_this()](ErrorCode error) {
-      const auto self = weak.lock();
-      // After an error, this broker loses the partition.
-      if (self != nullptr && error == ErrorCode::kNone) self->confirmed();
+  outbox.emplace_back([this] { confirm_when_committed(); });
+}
+
+// A sync can fail for a lack of space or descriptors, and succeed later.
+template <Core C>
+void ShardHost<C>::confirm_when_committed() {
+  {
+    const MutexLock lock(mutex_);
+    if (phase_ != Phase::kActive) return;
+  }
+  environment_.log.when_committed(partition_, [weak = this->weak_from_this()](ErrorCode error) {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    if (error == ErrorCode::kNone) return self->confirmed();
+    self->environment_.scheduler.after(kRetryPause, [weak] {
+      if (const auto host = weak.lock()) host->confirm_when_committed();
     });
   });
 }

@@ -29,7 +29,9 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No node of {{ $labels.job }} reports an active controller. Start or connect a majority of them."
+          summary: >-
+            No node of {{ $labels.job }} reports an active controller. Start or connect a majority of them.
+            If they run, see Targets in Prometheus for refused scrapes.
       - alert: BarnabasNotReady
         expr: |
           (barnabas_node_ready == 0 or kafka_controller_kafkacontroller_lastappliedrecordlagms > 10000)

@@ -63,7 +63,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: sick}
             exp_annotations:
-              summary: "No node of sick reports an active controller. Start or connect a majority of them."
+              summary: >-
+                No node of sick reports an active controller. Start or connect a majority of them.
+                If they run, see Targets in Prometheus for refused scrapes.
   - interval: 1m
     input_series:
       - series: barnabas_node_ready{job="sick",instance="a"}

@@ -90,7 +90,7 @@ struct Server::Impl {
     door.acceptor.async_accept([this, &door](const boost::system::error_code& error, tcp::socket socket) {
       if (error == asio::error::operation_aborted) return;
       if (error) {
-        server_logger.error("Accepting a connection failed: ", error.message());
+        if (may_complain()) server_logger.error("Accepting a connection failed: ", error.message());
         return accept_later(door);
       }
       // Otherwise the socket closes itself.
@@ -100,10 +100,15 @@ struct Server::Impl {
     });
   }
 
-  bool make_room() {
+  bool may_complain() {
     const auto now = std::chrono::steady_clock::now();
-    if (!complained_at || now - *complained_at >= kPauseBetweenComplaints) {
-      complained_at = now;
+    if (complained_at && now - *complained_at < kPauseBetweenComplaints) return false;
+    complained_at = now;
+    return true;
+  }
+
+  bool make_room() {
+    if (may_complain()) {
       server_logger.warn(
           "All ", options.connections_max,
           " HTTP connections are in use; closing the longest-idle one for each new connection");

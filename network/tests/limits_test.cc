@@ -115,6 +115,14 @@ TEST(ConnectionLimits, ALeakUnderManyNamesDisplacesNoBusyConnection) {
   EXPECT_TRUE(crowd.join("node", true));
 }
 
+TEST(ConnectionLimits, AConnectionThatWaitsForAnAnswerIsNotIdle) {
+  Crowd crowd({.in_all = 4, .guests = 2});
+  EXPECT_EQ(crowd.join_often(4, "waiting"), 4);
+  for (auto& member : crowd.members) member.admission->set_awaits_answer(true);
+  EXPECT_FALSE(crowd.join("other"));
+  EXPECT_TRUE(crowd.join("node", true));
+}
+
 TEST(ConnectionLimits, ALeakOfEssentialClientsIsALeak) {
   Crowd crowd({.in_all = 30, .guests = 2});
   EXPECT_TRUE(crowd.join("app"));

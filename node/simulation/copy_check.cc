@@ -3,12 +3,14 @@
 #include <algorithm>
 
 #include "common/topic_partition.h"
+#include "node/server.h"
 #include "records/batch.h"
 
 namespace barnabas::node::simulation {
 namespace {
 
-std::vector<storage::DirectoryEntry> entries_of(storage::SimulatedFileSystem& files, const std::string& folder) {
+std::vector<storage::DirectoryEntry> entries_of(storage::SimulatedFileSystem& files,
+                                                const std::string& folder) {
   return files.list(folder).value_or(std::vector<storage::DirectoryEntry>());
 }
 
@@ -30,31 +32,63 @@ std::int64_t end_in_folder(storage::SimulatedFileSystem& files, const std::strin
   return end;
 }
 
-// During a move between disks, the folder has a suffix for a moment.
-std::int64_t end_on_disks(Host& host, const std::string& partition) {
-  std::int64_t end = 0;
+// Empty without a folder. During a move between disks, the folder has a suffix for a moment.
+std::optional<std::int64_t> end_on_disks(Host& host, const std::string& partition) {
+  std::optional<std::int64_t> end;
   for (Disk& disk : host.disks())
     for (const storage::DirectoryEntry& entry : entries_of(*disk.files, disk.path + "/data"))
-      if (entry.name == partition || entry.name.starts_with(partition + "."))
-        end = std::max(end, end_in_folder(*disk.files, concat(disk.path, "/data/", entry.name)));
+      if (entry.name == partition ||
+          (entry.name.starts_with(partition + ".") && entry.name.ends_with("-future")))
+        end = std::max(end.value_or(0), end_in_folder(*disk.files, concat(disk.path, "/data/", entry.name)));
   return end;
+}
+
+// The state held when its last record was written, however late a node has learned of it.
+Time time_of(const controller::MetadataImage& image) {
+  return image.timestamp_ms() * 1ms - Scheduler::kMidnight - most_clock_error();
+}
+
+const controller::PartitionImage* state_in(const controller::MetadataImage& image,
+                                           const Partition& partition) {
+  const auto topic = image.topic(partition.topic_id);
+  return topic && partition.topic != kRenewed ? topic->partition(partition.number) : nullptr;
 }
 
 }  // namespace
 
-void CopyCheck::see(Image image) {
+void CopyCheck::see(const Server& server) {
+  const Image image = server.metadata().get();
+  scheduler().without_interruptions([&] {
+    take(image);
+    check_starts(server, *image);
+  });
+}
+
+void CopyCheck::check_starts(const Server& server, const controller::MetadataImage& image) const {
+  const int node = server.node().node_id();
+  if (hosts_.at(node).whole_since() > time_of(image)) return;
+  for (const auto& [partition, ledger] : history_.ledgers) {
+    const std::int64_t deleted = ledger.deleted(time_of(image));
+    const auto* const state = deleted > 0 ? state_in(image, partition) : nullptr;
+    if (state == nullptr || !has(state->isr, node)) continue;
+    const auto log = server.node().parts().logs.find({partition.topic, partition.number});
+    if (log && log->log_start_offset() < deleted && image.offset() == server.metadata().get()->offset())
+      violate("candidates_are_complete",
+              concat(partition, " starts at ", log->log_start_offset(), " on node ", node,
+                     ", which is in sync after a deletion to ", deleted));
+  }
+}
+
+void CopyCheck::take(Image image) {
   if (image->offset() <= newest_->offset()) return;
   check_moves(*image);
   newest_ = std::move(image);
   for (const auto& [id, host] : hosts_)
     if (std::exchange(found_since_[id], host.whole_since()) != host.whole_since())
       std::erase_if(found_ends_, [id](const auto& one) { return one.first.second == id; });
-  // The state held when its last record was written, however late a node has learned of it.
-  const Time time = newest_->timestamp_ms() * 1ms - Scheduler::kMidnight - most_clock_error();
   for (const auto& [partition, ledger] : history_.ledgers)
-    if (const auto topic = newest_->topic(partition.topic_id);
-        topic && topic->partition(partition.number) != nullptr && partition.topic != kRenewed)
-      check_replicas(partition, *topic->partition(partition.number), time);
+    if (const auto* const state = state_in(*newest_, partition))
+      check_replicas(partition, *state, time_of(*newest_));
 }
 
 void CopyCheck::check_replicas(const Partition& partition, const controller::PartitionImage& state,
@@ -63,14 +97,19 @@ void CopyCheck::check_replicas(const Partition& partition, const controller::Par
   const std::string name = partition.to_string();
   for (const Ids* nodes : {&state.isr, &state.elr})
     for (const int node : *nodes) {
+      if (!state.has_replica(node))
+        violate("candidates_are_complete", concat("node ", node, " may lead ", name, ", but has no replica"));
       const auto host = hosts_.find(node);
-      if (host == hosts_.end() || host->second.whole_since() > time || history_.damaged.at(name).contains(node))
+      if (host == hosts_.end() || host->second.whole_since() > time ||
+          history_.damaged.at(name).contains(node))
         continue;
       std::int64_t& end = found_ends_[{partition, node}];
-      if (end < promised && (end = end_on_disks(host->second, name)) < promised)
+      // A node removes its folder before it shows the metadata that has moved the replica away.
+      if (end < promised) end = end_on_disks(host->second, name).value_or(promised);
+      if (end < promised)
         violate("candidates_are_complete",
-                concat(name, " ends at offset ", end, " on node ", node, ", but had reached ", promised, " at ",
-                       time / 1ms, " ms. In sync are ", text_of(state.isr), ", and eligible ",
+                concat(name, " ends at offset ", end, " on node ", node, ", but had reached ", promised,
+                       " at ", time / 1ms, " ms. In sync are ", text_of(state.isr), ", and eligible ",
                        text_of(state.elr)));
     }
 }
@@ -79,14 +118,19 @@ void CopyCheck::check_moves(const controller::MetadataImage& next) const {
   next.for_each_topic([this](const auto& topic) {
     const auto earlier = newest_->topic(topic->id);
     for (int number = 0; earlier && earlier != topic && number < earlier->partition_count(); ++number) {
-      const controller::PartitionImage &before = *earlier->partition(number), &now = *topic->partition(number);
+      const controller::PartitionImage &before = *earlier->partition(number),
+                                       &now = *topic->partition(number);
       const auto has_left = [&now](int node) { return !now.has_replica(node); };
-      if (now.partition_epoch != before.partition_epoch + 1 || std::ranges::none_of(before.replicas, has_left))
+      if (now.partition_epoch != before.partition_epoch + 1 ||
+          std::ranges::none_of(before.replicas, has_left))
         continue;
       const std::size_t least = plan_.copies == 3 && topic->name != kUnclean ? 2 : 1;
-      // A canceled move only drops its new replicas.
+      // A canceled move may rely on eligible replicas, too.
       const bool is_canceled = std::ranges::any_of(before.adding_replicas, has_left);
-      if (!is_canceled && now.isr.size() < std::min({least, now.replicas.size(), before.isr.size()}))
+      const auto copies = [is_canceled](const auto& state) {
+        return state.isr.size() + (is_canceled ? state.elr.size() : 0);
+      };
+      if (copies(now) < std::min({least, now.replicas.size(), copies(before)}))
         violate("moves_keep_copies", concat(topic->name, "-", number, " had ", text_of(before.isr),
                                             " in sync, and has only ", text_of(now.isr), " after its move"));
     }
@@ -100,7 +144,8 @@ void CopyCheck::check_voters() const {
     return host.has_lost_files() || end_on_disks(host, concat(kMetadataTopic, "-0")) > newest_->offset();
   };
   if (2 * std::ranges::count_if(plan_.controllers, may_have_all) <= std::ssize(plan_.controllers))
-    violate("candidates_are_complete", concat("no majority has the metadata up to offset ", newest_->offset()));
+    violate("candidates_are_complete",
+            concat("no majority has the metadata up to offset ", newest_->offset()));
 }
 
 }  // namespace barnabas::node::simulation

@@ -7,7 +7,6 @@
 
 namespace barnabas::node::simulation {
 
-// No method waits, so any thread may call them.
 class CopyCheck {
  public:
   using Image = std::shared_ptr<const controller::MetadataImage>;
@@ -15,11 +14,13 @@ class CopyCheck {
   CopyCheck(const Plan& plan, Hosts& hosts, const History& history)
       : plan_(plan), hosts_(hosts), history_(history) {}
 
-  // Takes the metadata that some node has applied.
-  void see(Image image);
+  // Call this on a thread of that node.
+  void see(const Server& server);
   void check_voters() const;
 
  private:
+  void take(Image image);
+  void check_starts(const Server& server, const controller::MetadataImage& image) const;
   void check_replicas(const Partition& partition, const controller::PartitionImage& state, Time time);
   void check_moves(const controller::MetadataImage& next) const;
 

@@ -16,18 +16,22 @@ namespace {
 constexpr std::pair<std::string_view, const char*> kMechanisms[] = {
     {"Truncated ", "truncations"}, {"Restored offsets", "journal_replays"},
     {"Cleaned ", "cleanings"},     {"Took the leader's snapshot", "snapshot_downloads"},
-    {" is repaired", "repairs"},
+    {" is repaired", "repairs"},   {" meets a limit", "crowdings"},
 };
 
 std::size_t descriptors_beside_files(const Plan& plan) {
   const OpenFilesShares shares = share_open_files(plan.open_files);
-  return static_cast<std::size_t>(plan.open_files) - shares.logs - shares.responses;
+  return static_cast<std::size_t>(plan.open_files) - shares.logs - shares.responses - shares.http;
 }
 
 }  // namespace
 
 Host::Host(const Plan& plan, int id, Disk& store, Observer observer)
-    : id_(id), settings_(plan.settings_of(id)), most_descriptors_(descriptors_beside_files(plan)), store_(store), observer_(std::move(observer)) {
+    : id_(id),
+      settings_(plan.settings_of(id)),
+      most_descriptors_(descriptors_beside_files(plan)),
+      store_(store),
+      observer_(std::move(observer)) {
   for (int disk = 0; disk < plan.disks; ++disk) disks_.emplace_back(concat("/disk", disk), plan.sync_time);
 }
 
@@ -63,10 +67,11 @@ void Host::run_server() {
     if (!is_removed_) last_words_ += started.error();
     return;
   }
-  for (phase_ = Phase::kServing; phase_ == Phase::kServing; scheduler().wait(this, scheduler().now() + 50ms)) {
+  for (phase_ = Phase::kServing; phase_ == Phase::kServing;
+       scheduler().wait(this, scheduler().now() + 50ms)) {
     trouble_ = server.trouble();
     if (trouble_.empty()) whole_since_ = std::min(whole_since_, scheduler().now());
-    observer_(server.metadata().get());
+    observer_(server);
     if ((is_removed_ = server.is_removed())) phase_ = Phase::kStopping;
   }
   trouble_ = "it is stopping";
@@ -106,6 +111,11 @@ void Host::lose_power(storage::CrashLoss loss) {
   kill();
   for (Disk& disk : disks_) disk.files->crash(loss);
   whole_since_ = kNever;
+}
+
+void Host::forget_faults() {
+  excuses_.clear();
+  has_lost_files_ = false;
 }
 
 void Host::note_lost_files() {

@@ -8,17 +8,17 @@
 #include "node/simulation/plan.h"
 #include "node/simulation/system/disks.h"
 
-namespace barnabas::controller {
-class MetadataImage;
+namespace barnabas::node {
+class Server;
 }
 
 namespace barnabas::node::simulation {
 
 class Host {
  public:
-  using Observer = std::function<void(std::shared_ptr<const controller::MetadataImage>)>;
+  using Observer = std::function<void(const Server&)>;
 
-  // `store` holds the objects of tiered storage, for all hosts. `observer` often gets the node's metadata.
+  // `store` holds the objects of tiered storage, for all hosts. A thread of the node often calls `observer`.
   Host(const Plan& plan, int id, Disk& store, Observer observer);
   Host(const Host&) = delete;
 
@@ -40,12 +40,14 @@ class Host {
   // Call this when even synced files are lost.
   void note_lost_files();
   bool has_lost_files() const { return has_lost_files_; }
-  // When the node has become ready after its last loss of data. By then, the controller must know of the loss.
+  // When the node has become ready after its last loss of data. By then, the controller must know of the
+  // loss.
   Time whole_since() const { return whole_since_; }
 
   // The node may exit, or take a directory offline, with a message that contains `text`.
   void excuse(std::string text) { excuses_.insert(std::move(text)); }
-  void forget_excuses() { excuses_.clear(); }
+  // Call this when the cluster is whole again.
+  void forget_faults();
   // The node may report damage with this partition or cause.
   void expect_damage(std::string text) { damaged_.insert(std::move(text)); }
   const std::string& last_words() const { return last_words_; }

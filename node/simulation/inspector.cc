@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client/consumer/fetched_records.h"
 #include "common/topic_partition.h"
 #include "node/simulation/clients/requests.h"
 #include "records/batch.h"
@@ -82,7 +83,8 @@ Ledger::LastValues Inspector::read_replica(const Partition& partition, int node,
   Ledger& ledger = history_.ledger(partition);
   Ledger::LastValues last_values;
   // A former leader may have carried out a deletion that was never acknowledged.
-  const std::int64_t first = partition.topic == kPlain ? ledger.deletable() : start;
+  const std::int64_t first =
+      partition.topic == kPlain || partition.topic == kIdle ? ledger.deletable() : start;
   for (std::int64_t offset = first, empty_reads = 0;;) {
     const Ledger::Fetched fetched =
         fetch(client_, node, partition, offset, scheduler().dice().pick({500, 50'000}));
@@ -104,6 +106,23 @@ void Inspector::read_offset(Transaction& transaction) {
   if (!is_shown && transaction.outcome == Outcome::kCommitted)
     violate("transactions_are_whole", transaction.group + " has no offset");
   if (is_shown) transaction.outcome = Outcome::kCommitted;
+}
+
+void Inspector::show_records(const std::string& text) {
+  for (auto& [node, host] : hosts_)
+    for (Disk& disk : host.disks())
+      for (const std::string& path : disk.files->paths()) {
+        if (!path.ends_with(".log") || !text.contains(split(path.substr(1), '/').at(2))) continue;
+        std::string line = concat("Node ", node, " has in ", path, " (offset:key, and ! for a tombstone):");
+        const auto show = [&line](const client::ReceivedRecord& one) {
+          line += concat(" ", one.offset, ":", as_text(one.record->key.value_or(ByteView())),
+                         one.record->value ? "" : "!");
+          return true;
+        };
+        client::Position position;
+        const auto read = client::read_fetched({}, disk.files->content(path).value(), {}, position, show);
+        note_detail(read ? line : concat(line, " ", read.error().to_string()));
+      }
 }
 
 void Inspector::read_disks() {

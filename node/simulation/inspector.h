@@ -23,6 +23,8 @@ class Inspector {
   void read_offset(Transaction& transaction);
   // No disk has a replica that was moved away or deleted, and the metadata logs agree.
   void read_disks();
+  // Logs the files of the partitions that the text names, record by record.
+  void show_records(const std::string& text);
 
  private:
   Ledger::LastValues read_replica(const Partition& partition, int node, std::int64_t start, std::int64_t end);

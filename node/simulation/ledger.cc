@@ -61,7 +61,9 @@ void Ledger::place(Sent& record, std::int64_t offset, int node) {
   record.placed_by = node;
   auto& stream = streams_[record.stream];
   const auto own = stream.insert_or_assign(record.number, record.offset).first;
-  const bool may_be_forgotten = record.may_be_forgotten() || (own != stream.begin() && placed_.at(std::prev(own)->second)->may_be_forgotten());
+  const bool may_be_forgotten =
+      record.may_be_forgotten() ||
+      (own != stream.begin() && placed_.at(std::prev(own)->second)->may_be_forgotten());
   const auto check_order = [&](std::int64_t earlier, std::int64_t later) {
     if (later < earlier && later >= deletable() && !may_be_forgotten)
       refute("once_and_in_order", node, concat(text, ", but ", earlier, " was sent before ", later));

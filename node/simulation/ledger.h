@@ -57,8 +57,10 @@ class Ledger {
   // The highest log start offset that requests and settings explain.
   std::int64_t deletable() const;
   void ask_deletion(std::int64_t offset) { deletion_asked_ = std::max(deletion_asked_, offset); }
-  void confirm_deletion(std::int64_t offset) { deletion_done_ = std::max(deletion_done_, offset); }
-  std::int64_t deleted() const { return deletion_done_; }
+  void confirm_deletion(std::int64_t offset) { deletions_[scheduler().now()] = std::max(deleted(), offset); }
+  std::int64_t deleted(Time before = kNever) const {
+    return std::prev(deletions_.lower_bound(before))->second;
+  }
 
   Sent& add(Sent record);
   // `node` has acknowledged or shown the record there.
@@ -86,7 +88,8 @@ class Ledger {
   std::map<std::string, std::map<std::size_t, std::int64_t>> streams_;  // offsets by number
   std::map<std::int64_t, std::pair<int, std::int64_t>> skipped_;        // by which node, and at which ms
   std::map<std::int64_t, std::uint32_t> checksums_;
-  std::int64_t deletion_asked_ = 0, deletion_done_ = 0;
+  std::int64_t deletion_asked_ = 0;
+  std::map<Time, std::int64_t> deletions_{{Time::min(), 0}};  // the confirmed ones
 };
 
 }  // namespace barnabas::node::simulation

@@ -6,6 +6,7 @@
 
 #include "node/simulation/clients/leak.h"
 #include "node/simulation/damage.h"
+#include "node/simulation/join_trap.h"
 #include "node/simulation/report.h"
 #include "node/simulation/system/sockets.h"
 
@@ -26,18 +27,21 @@ std::vector<Mishaps::Kind> Mishaps::possible_kinds() const {
     kinds.insert(kinds.end(), static_cast<std::size_t>(weight), kind);
   };
   const int redundant = plan_.is_redundant, synced = plan_.is_synced();
+  // A replica must not go back to before a tombstone that has expired.
+  const int may_go_back = redundant & (plan_.tombstone_time > 1h);
   add(4, {"kill", &Mishaps::kill, Reach::kNode});
   add(3, {"stop", &Mishaps::stop, Reach::kNode});
   add(1, {"restart_all", &Mishaps::restart_all, Reach::kCluster});
   add(2, {"freeze", &Mishaps::freeze, Reach::kNode});
   add(1, {"stall_thread", &Mishaps::stall_thread, Reach::kDelay});
   add(1, {"jump_clock", &Mishaps::jump_clock, Reach::kDelay});
-  add(8 * (redundant | synced), {"power_cut", &Mishaps::power_cut, synced ? Reach::kNode : Reach::kData});
+  add(8 * (may_go_back | synced), {"power_cut", &Mishaps::power_cut, synced ? Reach::kNode : Reach::kData});
   add(2 * synced, {"blackout", &Mishaps::blackout, Reach::kCluster});
   add(2, {"isolate", &Mishaps::isolate, Reach::kNode});
   add(1, {"one_way_cut", &Mishaps::one_way_cut, Reach::kCluster});
   add(1, {"sever_connections", &Mishaps::sever_connections, Reach::kDelay});
   add(4, {"late_packets", &Mishaps::late_packets, Reach::kCluster});
+  add(plan_.brokers.size() > 1 ? 10 : 0, {"late_join", &Mishaps::late_join, Reach::kCluster});
   add(24 * plan_.is_crowded, {"leaked_connections", &Mishaps::leaked_connections, Reach::kDelay});
   add(2, {"no_descriptors", &Mishaps::no_descriptors, Reach::kCluster});
   add(2, {"slow_network", &Mishaps::slow_network, Reach::kSlow});
@@ -50,7 +54,7 @@ std::vector<Mishaps::Kind> Mishaps::possible_kinds() const {
   add(2, {"failed_write", &Mishaps::failed_write, Reach::kNode});
   add(plan_.is_tiered, {"absent_store", &Mishaps::absent_store, Reach::kDelay});
   add(8 * redundant, {"empty_disk", &Mishaps::empty_disk, Reach::kData});
-  add(2 * redundant, {"old_copy", &Mishaps::old_copy, Reach::kData});
+  add(2 * may_go_back, {"old_copy", &Mishaps::old_copy, Reach::kData});
   add(4 * redundant, {"damage", &Mishaps::damage, Reach::kData});
   return kinds;
 }
@@ -62,7 +66,7 @@ void Mishaps::begin_episode() {
   if (!has_damaged_) victim_ = dice_.element(plan_.controllers.size() == 1 ? plan_.brokers : plan_.nodes);
 
   for (auto& [id, host] : hosts_) {
-    host.forget_excuses();
+    host.forget_faults();
     // As in Kafka, a start ends after a minute without controllers.
     host.excuse("No controller");
     host.excuse("cannot register");
@@ -115,6 +119,10 @@ void Mishaps::begin(Kind kind, int node) {
 
 void Mishaps::end_fault() {
   std::swap(dice_.element(lasting_), lasting_.back());
+  end_last_fault();
+}
+
+void Mishaps::end_last_fault() {
   note_step(concat(lasting_.back().kind.name, "(", lasting_.back().node, ") ends"));
   lasting_.back().end();
   lasting_.pop_back();
@@ -159,7 +167,9 @@ bool Mishaps::spares_majority(const std::vector<Fault>& faults, Reach widest, bo
   if (has_damaged_) hit.insert(victim_);
   if (hit.size() != 1) return hit.empty();
   const Ids lost{*hit.begin()};
-  return (plan_.is_redundant || has_three) && plan_.controllers != lost && plan_.brokers != lost;
+  // The other one of two brokers may be joining or leaving.
+  const bool is_last_broker = plan_.copies == 1 && has(plan_.brokers, lost[0]);
+  return (plan_.is_redundant || has_three) && plan_.controllers != lost && !is_last_broker;
 }
 
 bool Mishaps::has_only_filled_disks() const {
@@ -328,14 +338,30 @@ Mishaps::Ending Mishaps::late_packets(Host& host) {
   };
 }
 
+Mishaps::Ending Mishaps::late_join(Host& host) {
+  if (!has(plan_.brokers, host.id()) || downs_[host.id()] > 0) return late_packets(host);
+  const Ending start = shut_down(host);
+  scheduler().sleep(dice_.up_to(3s));
+  start();
+  tend();
+  const auto trap = std::make_shared<JoinTrap>(host.id());
+  if (trap->await_proposal() && host.id() == victim_ && plan_.is_redundant && dice_.one_in(2)) {
+    begin({"empty_disk", &Mishaps::empty_disk, Reach::kData}, host.id());
+    end_last_fault();
+  }
+  return [trap] { trap->release(); };
+}
+
 Mishaps::Ending Mishaps::leaked_connections(Host& host) {
-  return leak_connections(host.id());
+  return leak_connections(host.id(), has(plan_.brokers, host.id()) ? kBrokerPort : kControllerPort);
 }
 
 // Something else than Kafka's clients has used them up, such as another program of the machine.
 Mishaps::Ending Mishaps::no_descriptors(Host& host) {
+  if (!host.trouble().empty()) return freeze(host);  // A start would end.
   ++host.process().shortages;
-  host.excuse("Too many open files");
+  host.excuse(
+      "opening for a sync");  // A change of a log's files that cannot be finished takes the disk offline.
   return [&process = host.process()] { --process.shortages; };
 }
 

@@ -64,6 +64,7 @@ class Mishaps {
   std::vector<Kind> possible_kinds() const;
   bool spares_majority(const std::vector<Fault>& faults, Reach widest, bool has_three) const;
   void begin(Kind kind, int node);
+  void end_last_fault();
   void set_distance(Time distance);
   Ending keep_down(Host& host);
   Ending shut_down(Host& host);
@@ -85,6 +86,7 @@ class Mishaps {
   Ending one_way_cut(Host& host);
   Ending sever_connections(Host& host);
   Ending late_packets(Host& host);
+  Ending late_join(Host& host);
   Ending leaked_connections(Host& host);
   Ending no_descriptors(Host& host);
   Ending slow_network(Host& host);

@@ -125,7 +125,7 @@ Plan::Plan(std::uint64_t own_seed) : seed(own_seed) {
   sync_time = dice.pick<Time>({100us, 2ms, 10ms});
   window_bytes = dice.pick<std::size_t>({2000, 1 << 20, 1 << 20});
   for (const auto& [key, values] : kSettingValues) choices[key] = dice.element(values);
-  tombstone_time = dice.pick<Time>({1s, 24h});
+  tombstone_time = dice.pick<Time>({1s, 24h, 24h});
   resizes = dice.one_in(4);
   if (dice.one_in(6)) {
     producer_time = 3s;

@@ -44,7 +44,7 @@ struct Plan {
   int segment_bytes = 0;
   int interruption_odds = 0;
   Time latency{}, sync_time{}, longest_rest{};
-  Time tombstone_time{};  // delete.retention.ms
+  Time tombstone_time{};              // delete.retention.ms
   std::optional<Time> producer_time;  // Producer ids and transactional ids expire after it.
   std::size_t window_bytes = 0;
   bool is_crowded = false;  // Either max.connections or open_files is low.

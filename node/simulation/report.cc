@@ -17,6 +17,7 @@ struct {
   bool shows_log = false;
   std::vector<std::pair<Time, std::string>> steps;
   std::map<std::string, int> reached;
+  std::function<void(const std::string&)> show;
 } report;
 
 double as_seconds(Time time) {
@@ -39,6 +40,10 @@ void begin_report(std::string plan, bool shows_log) {
 
 bool shows_log() {
   return report.shows_log;
+}
+
+void before_violation(std::function<void(const std::string&)> show) {
+  report.show = std::move(show);
 }
 
 void note_detail(std::string_view text) {
@@ -66,6 +71,7 @@ void pass() {
 }
 
 void violate(std::string_view invariant, const std::string& text) {
+  if (report.shows_log && report.show) std::exchange(report.show, nullptr)(text);
   std::printf("violated %s\n%s\n", concat(invariant, ": ", text).c_str(), report.plan.c_str());
   for (const auto& [time, step] : report.steps) std::printf("%9.3f s  %s\n", as_seconds(time), step.c_str());
   end_program(1);

@@ -1,17 +1,20 @@
 // What a round prints. A program runs one round, and ends with it.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
-#include "node/simulation/system/dice.h"
 #include "common/strings/text.h"
+#include "node/simulation/system/dice.h"
 
 namespace barnabas::node::simulation {
 
 // With `shows_log`, the logs and the changes of files are printed, too. That does not change the round.
 void begin_report(std::string plan, bool shows_log);
 bool shows_log();
+// With the log, `show` gets the text of a violation before the program ends.
+void before_violation(std::function<void(const std::string&)> show);
 // For the log alone.
 void note_detail(std::string_view text);
 // For the list that a failure prints.

@@ -80,16 +80,19 @@ void Resizer::step() {
   needs_rebalance_ = brokers < plan_.brokers.size();
 }
 
-// If the other replicas have crashed, only the dead one is known to be complete. They have lost nothing, so the
-// election must not either, once they all run.
+// If the other replicas have crashed, only the dead one is known to be complete. They have lost nothing, so
+// the election must not either, once they all run.
 void Resizer::follow_advice(Client& client) {
   const auto is_ready = [this](int node) { return node == leaving_ || hosts_.at(node).trouble().empty(); };
-  if (!std::ranges::all_of(plan_.nodes, is_ready)) ready_at_ = kNever;
-  else ready_at_ = std::min(ready_at_, scheduler().now());
+  if (!std::ranges::all_of(plan_.nodes, is_ready))
+    ready_at_ = kNever;
+  else
+    ready_at_ = std::min(ready_at_, scheduler().now());
   if (scheduler().now() - 5s < ready_at_) return;
   protocol::ListPartitionReassignmentsRequest request;
   request.include_nodes = true;
-  const auto status = client.ask<protocol::ListPartitionReassignmentsResponse>(client.any_broker(), request, 0);
+  const auto status =
+      client.ask<protocol::ListPartitionReassignmentsResponse>(client.any_broker(), request, 0);
   for (const auto& change : status.changes) {
     if (!change.obstacle.contains("--election-type unclean")) continue;
     note_step("the operator allows unclean elections");

@@ -32,7 +32,7 @@ class Resizer final : public Workload {
   std::optional<int> joining_;  // in this episode
   bool needs_rebalance_ = false;
   std::optional<int> leaving_;
-  bool is_lost_ = false;  // The leaving node is dead.
+  bool is_lost_ = false;    // The leaving node is dead.
   Time ready_at_ = kNever;  // Since then, all other nodes are ready.
 };
 

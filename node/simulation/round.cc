@@ -52,8 +52,10 @@ class Round {
     history_.producer_time = plan.producer_time;
     the_network().latency = plan.latency;
     the_network().window_bytes = plan.window_bytes;
-    for (const int id : plan.nodes) hosts_.try_emplace(id, plan, id, store_, std::bind_front(&CopyCheck::see, &copies_));
+    for (const int id : plan.nodes)
+      hosts_.try_emplace(id, plan, id, store_, std::bind_front(&CopyCheck::see, &copies_));
     set_log_sink([this](std::string_view line) { read_log(scheduler().process().host, line); });
+    before_violation([this](const std::string& text) { inspector_.show_records(text); });
     for (const auto& [key, value] : plan.choices) note_detail(concat(key, "=", value));
   }
 

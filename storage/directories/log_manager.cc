@@ -595,7 +595,9 @@ StorageResult<bool> LogManager::begin_move(const TopicPartition& partition, cons
   auto copy = open_log(environment_, {partition, current.log->topic_id(), directory}, current.log->config(),
                        {.is_new = true, .clean = true});
   if (!copy) {
-    (void)remove_tree(files_, directory);
+    // A rename needs neither space nor a descriptor. A second such folder would end the next start.
+    const std::string given_up = join_path(path, free_name(partition.to_string(), "-delete"));
+    if (files_.rename(directory, given_up)) deletions_.add_directory(given_up, clock_.monotonic_ms());
     return std::unexpected(copy.error());
   }
   current.log->folder().set_moving(true);

@@ -872,7 +872,16 @@ StorageResult<void> Log::truncate_fully_locked(std::int64_t offset) {
   const MutexLock flusher(locks_.flusher());
   journal_.suspend();
   note_truncation(offset);
-  return restart_at(offset);
+  const std::int64_t reached = std::min(offset, log_end_offset());
+  auto done = restart_at(offset);
+  // Until a file has the new offset, a follower must not report it.
+  if (!done && segment_list_.for_writer().empty()) {
+    const MutexLock state(locks_.state());
+    offsets_.reset(reached, reached, reached, reached);
+    producers_.state().set_end_offset(reached);
+    update_stable_offset();
+  }
+  return done;
 }
 
 StorageResult<void> Log::restart_at(std::int64_t offset) {

@@ -223,11 +223,11 @@ VerificationGuard ProducerState::begin_verification(const VerificationRequest& r
   ProducerVerification& verification = place->second;
   if (is_new) {
     verification.guard = ++last_guard_;
-    verification.started_ms = now_ms;
     verification.epoch = request.producer_epoch;
     verification.lowest_sequence = request.sequence;
     verification.supports_epoch_bump = request.supports_epoch_bump;
   }
+  verification.started_ms = now_ms;  // It must not expire before the append.
   verification.note(request);
   return verification.guard;
 }

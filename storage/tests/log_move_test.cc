@@ -112,6 +112,33 @@ TEST_F(LogMove, LogContinuesInTheOtherDirectory) {
   EXPECT_EQ(directory_of(*open_log()), "/d2");
 }
 
+TEST_F(LogMove, MovesThatCannotBeginLeaveNoFutureReplica) {
+  fill(*open_log(), 2);
+  files.fail_reads_of("-future");
+  int failures = 0;
+  for (std::uint64_t step = 1; step < 4; ++step) {
+    files.fail_at(files.operations() + step, ENOSPC);
+    failures += !logs->begin_move(kMoved, "/d2");
+  }
+  EXPECT_GT(failures, 1);
+  EXPECT_LE(
+      std::ranges::count_if(partitions_in("/d2"), [](const auto& one) { return one.ends_with("-future"); }),
+      3 - failures);
+}
+
+TEST_F(LogMove, ALogThatCannotStartAgainReportsNoOffsetThatItsFilesLack) {
+  for (std::int64_t step = 1; step < 20; ++step) {
+    const std::int64_t offset = 100 * step;
+    auto log = open_log();
+    files.fail_at(files.operations() + static_cast<std::uint64_t>(step), ENOSPC);
+    (void)log->truncate_fully_and_start_at(offset);
+    const bool has_arrived = log->log_end_offset() == offset;
+    log.reset();
+    restart(CrashLoss::kNothing);
+    EXPECT_TRUE(!has_arrived || open_log()->log_end_offset() == offset) << step;
+  }
+}
+
 TEST_F(LogMove, FutureReplicaIsDescribedWithItsLag) {
   fill(*open_log(), 5);
   ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());

@@ -76,6 +76,18 @@ TEST_F(InSyncReplicasTest, AnAddedReplicaCountsForTheMinimumOnceItWasInSync) {
   EXPECT_TRUE(replicas.is_short_of(2)) << "Broker 2 may be elected, so it must have all committed records";
 }
 
+TEST_F(InSyncReplicasTest, AStateFromBeforeTheControllersReplyChangesNothing) {
+  replicas.update(image_of({1, 2}, 8), now);
+  fetch(3, 110);
+  const auto wanted = replicas.add(3, 110, now, may_join);
+  ASSERT_TRUE(wanted && replicas.altered(*wanted, agreed(*wanted), now));
+  replicas.update(image_of({1, 2}, 8), now);  // as after the load of a snapshot
+  log_end = 150;
+  now += 5'000;
+  fetch(2, 150);
+  EXPECT_EQ(committed(), 110) << "Broker 3 may be elected";
+}
+
 TEST_F(InSyncReplicasTest, ANewLeaderAwaitsOnlyTheFollowersInSync) {
   fetch(2, 0);
   EXPECT_TRUE(replicas.awaits_follower());

@@ -1,6 +1,7 @@
 """A cluster in trouble says so, and its nodes and operators can still act."""
 import contextlib
 import json
+import socket
 import subprocess
 import threading
 import time
@@ -10,7 +11,7 @@ import pytest
 from cluster.brokers import Brokers
 from cluster.writer import Writer
 from harness import calls
-from harness.broker import PROGRAM, Broker
+from harness.broker import PROGRAM, Broker, free_ports
 from harness.layouts import TOKEN
 from harness.nodes import join
 from harness.preload import preloading
@@ -119,6 +120,23 @@ def test_a_leak_of_connections_keeps_out_no_node_and_no_operator(tmp_path, limit
 
 
 @pytest.mark.quick
+def test_a_leak_of_http_connections_leaves_descriptors_for_the_rest(tmp_path):
+    ports = dict(zip(("registry", "rest"), free_ports(2), strict=True))
+    node = Broker(tmp_path, {f"barnabas.{name}.listeners": f"http://127.0.0.1:{port}"
+                             for name, port in ports.items()})
+    node.enter = ["prlimit", "--nofile=256"]
+    with node, contextlib.ExitStack() as leaked:
+        for port in (*ports.values(), node.admin_port):
+            for _ in range(270):
+                leaked.enter_context(socket.create_connection(("127.0.0.1", port), 2))
+        assert readiness(node) == ""
+        assert calls.create(node.address, "new", [1]) == 0
+        wait("a write", lambda: calls.produce(node.address, "new") == 0)
+        assert call("GET", f"http://127.0.0.1:{ports['rest']}/topics").count("new") == 1
+        assert "Too many open files" not in node.log()
+
+
+@pytest.mark.quick
 def test_a_lost_majority_is_the_first_thing_that_each_place_says(tmp_path):
     with three(tmp_path) as cluster:
         cluster.start()
@@ -132,6 +150,8 @@ def test_a_lost_majority_is_the_first_thing_that_each_place_says(tmp_path):
         for node in dead.values():
             node.kill()
         wait("the node says so", lambda: readiness(last).startswith(LOST), 15)
+
+        assert ask("GET", f"{endpoint(last)}/readyz/in-sync")[1]["reason"].startswith(LOST)
 
         began = time.monotonic()
         first, *others = findings(last)
@@ -235,6 +255,18 @@ def test_a_removed_node_that_is_started_again_idles(tmp_path):
         eventually("it says why", lambda: "Node 3 was removed" in readiness(third), 10)
         throughout("it runs, and takes no client", lambda: third.runs() and not third.answers(), 1)
         assert third.stop() == 0
+
+
+def test_a_broker_with_its_metadata_elsewhere_rejoins(tmp_path):
+    first = Broker(tmp_path / "first")
+    node = Broker(tmp_path / "second", {"barnabas.removed.rejoin": "true", "metadata.log.dir": tmp_path / "meta"})
+    join(node, 2, f"1@127.0.0.1:{first.controller_port}")
+    with first, node:
+        assert command("nodes remove 2", first).returncode == 0
+        eventually("it idles", lambda: "Node 2 was removed" in readiness(node), 10)
+        node.stop()
+        node.start()
+        wait("it takes a replica", lambda: calls.create(first.address, "new", [2]) == 0)
 
 
 def test_a_node_that_rejoins_erases_no_living_directory(tmp_path):

@@ -177,14 +177,14 @@ TEST_F(GroupCoordinatorTest, OffsetFetchIsToldToWaitWhileTheTopicIsCreated) {
   EXPECT_EQ(fetch("g")->error, ErrorCode::kNotCoordinator);
 }
 
-TEST_F(GroupCoordinatorTest, PartitionThatCannotBeReadIsTriedAgainWithTheNextEpoch) {
+TEST_F(GroupCoordinatorTest, PartitionThatCannotBeReadIsTriedAgain) {
   groups_.on_resign(coordinators::coordinator_partition("g", 4));
   log_.read_error = ErrorCode::kKafkaStorageError;
   groups_.on_leader(coordinators::coordinator_partition("g", 4), 4);
   scheduler_.run_pending();
-  EXPECT_EQ(join("g")->error, ErrorCode::kNotCoordinator);
+  EXPECT_EQ(join("g")->error, ErrorCode::kCoordinatorLoadInProgress);
   log_.read_error = ErrorCode::kNone;
-  groups_.on_leader(coordinators::coordinator_partition("g", 4), 5);
+  scheduler_.advance_ms(200);
   scheduler_.run_pending();
   EXPECT_EQ(commit("g", 1)->error, ErrorCode::kNone);
 }
@@ -261,6 +261,19 @@ TEST_F(GroupCoordinatorTest, ReadsShowCommittedStateWhileACommitStalls) {
   // The followers return, and copy the record after all.
   log_.release();
   EXPECT_EQ(fetched("g"), 999);
+}
+
+TEST_F(GroupCoordinatorTest, AShardOutlastsSyncsThatFailForAWhile) {
+  log_.hold = true;
+  log_.high_watermark = 0;
+  commit("g", 1);
+  log_.release(ErrorCode::kKafkaStorageError);
+  log_.release(ErrorCode::kKafkaStorageError);
+  log_.hold = false;
+  log_.high_watermark.reset();
+  scheduler_.advance_ms(200);
+  scheduler_.run_pending();
+  EXPECT_EQ(commit("g", 2)->error, ErrorCode::kNone);
 }
 
 TEST_F(GroupCoordinatorTest, AWaitingReadFailsWithTheLeadership) {

@@ -16,8 +16,8 @@ void require_success(std::int16_t code, std::string_view what) {
   if (code != 0) throw Setback{concat(what, " gets ", protocol::error_name(error)), error};
 }
 
-Connection::Connection(int node, const char* client_id) : client_id_(client_id) {
-  socket_->connect({node, kBrokerPort});
+Connection::Connection(Endpoint to, const char* client_id) : client_id_(client_id) {
+  socket_->connect(to);
 }
 
 void Connection::send_frame(protocol::ApiKey api, std::int16_t version,

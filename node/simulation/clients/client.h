@@ -33,7 +33,8 @@ void require_success(std::int16_t code, std::string_view what);
 // Takes only the flexible versions of requests.
 class Connection {
  public:
-  explicit Connection(int node, const char* client_id = "simulated");
+  explicit Connection(int node) : Connection({node, kBrokerPort}, "simulated") {}
+  Connection(Endpoint to, const char* client_id);
   ~Connection() { socket_->close(); }
   Connection(const Connection&) = delete;
 

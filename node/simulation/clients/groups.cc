@@ -35,7 +35,10 @@ class Committer final : public Workload {
       committed.acknowledged = concat(offset);
     }
     note_detail(concat(group, " has offset ", offset));
-    if (dice_.one_in(5)) ask_any_broker(group);
+    if (dice_.one_in(5)) ask(client_.any_broker(), group);
+    if (const int node = client_.coordinator(group), former = std::exchange(coordinator_, node);
+        former != node && former > 0)
+      ask(former, group);
   }
 
   void finish() override {
@@ -47,8 +50,7 @@ class Committer final : public Workload {
 
  private:
   // A former coordinator must not show an older offset.
-  void ask_any_broker(const std::string& group) {
-    const int node = client_.any_broker();
+  void ask(int node, const std::string& group) {
     try {
       history_.check(group, concat(committed_offset(client_, group, node)), node);
     } catch (const Setback& setback) {
@@ -57,6 +59,7 @@ class Committer final : public Workload {
   }
 
   std::vector<std::string> groups_;
+  int coordinator_ = 0;  // of the last commit
 };
 
 // Joins a group beside others of its kind. Each assignment names its member and its generation.

@@ -1,5 +1,6 @@
 // Writes with acks=1 and without a producer id, and repeats nothing. Such a record may be lost until a
-// consumer has seen it. In kUnclean, any record may be lost, but the replicas must agree in the end.
+// consumer has seen it, but only with a change of leader. In kUnclean, any record may be lost, but the
+// replicas must agree in the end.
 #include "client/consumer/fetched_records.h"
 #include "node/simulation/clients/requests.h"
 #include "node/simulation/clients/stream.h"
@@ -15,7 +16,7 @@ class HastyProducer final : public Workload {
   void step() override { write(client_.any_partition(topic_), 1); }
 
   void finish() override {
-    if (topic_ != kUnclean) return;
+    if (topic_ != kUnclean) return place_lasting_records();
     const Partition partition = client_.any_partition(kUnclean);
     if (!last_) last_ = write(partition, -1);
     const auto& [offset, name] = *last_;
@@ -35,14 +36,31 @@ class HastyProducer final : public Workload {
  private:
   using Names = std::map<std::int64_t, std::string>;  // by offset
 
+  struct Written {
+    Partition partition;
+    std::int32_t leader_epoch;  // as it was known before the write
+    Sent* record;
+    std::int64_t offset;
+  };
+
+  void place_lasting_records() {
+    const PartitionStates& states = client_.states();
+    for (const auto& [partition, leader_epoch, record, offset] : written_)
+      if (const PartitionState& state = states.at(partition); state.leader_epoch == leader_epoch)
+        history_.ledger(partition).place(*record, offset, state.leader_id);
+  }
+
   // Returns the offset and the name of the batch's last record.
   std::pair<std::int64_t, std::string> write(const Partition& partition, std::int16_t acks) {
     Stream stream(history_, partition, -1, -1);
     Stream::Batch batch = stream.next_batch();
     protocol::ProduceRequest request = stream.request_for(batch);
     request.acks = acks;
-    const auto response = client_.ask<protocol::ProduceResponse>(client_.leader(partition), request, 13);
+    const int leader = client_.leader(partition);
+    const std::int32_t leader_epoch = client_.states().at(partition).leader_epoch;
+    const auto response = client_.ask<protocol::ProduceResponse>(leader, request, 13);
     const std::int64_t base = response.responses.at(0).partition_responses.at(0).base_offset;
+    written_.push_back({partition, leader_epoch, batch.records.front(), base});
     return acknowledged_.emplace_back(base + std::ssize(batch.records) - 1, batch.records.back()->name);
   }
 
@@ -71,6 +89,7 @@ class HastyProducer final : public Workload {
   const std::string topic_;
   std::optional<std::pair<std::int64_t, std::string>> last_;  // with acks=all, after all faults
   std::vector<std::pair<std::int64_t, std::string>> acknowledged_;
+  std::vector<Written> written_;
 };
 
 }  // namespace

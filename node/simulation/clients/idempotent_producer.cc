@@ -59,7 +59,10 @@ class IdempotentProducer final : public Workload {
     if (!line || !line->is_reusable()) line = std::make_unique<Connection>(leader);
     for (Stream::Batch& batch : waiting_) line->send(stream_->request_for(batch), kVersion);
     if (reads_ && !line->has_news(dice_.up_to(1s))) read_end(leader);
-    if (!line->has_news(dice_.up_to(kAnswerTime)) && waiting_.size() < kInFlight) overtake(leader);
+    // After an expiry, a leader cannot tell a producer that it has forgotten from one that it has not met
+    // yet.
+    if (!line->has_news(dice_.up_to(kAnswerTime)) && waiting_.size() < kInFlight && !plan_.producer_time)
+      overtake(leader);
     try {
       for (; !waiting_.empty(); waiting_.pop_front())
         stream_->settle(waiting_.front(), line->receive<protocol::ProduceResponse>(kVersion), leader, true);

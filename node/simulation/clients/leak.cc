@@ -11,21 +11,22 @@ namespace {
 constexpr int kFirstConnections = 250;  // above the limits of a crowded plan
 
 // A silent leak sends no request, so the node does not learn its name.
-void open_connections(std::list<Connection>& open, int node, int count, bool is_silent) {
-  for (int index = 0; index < count; ++index) open.emplace_back(node, "leaking");
+void open_connections(std::list<Connection>& open, Endpoint to, int count, bool is_silent) {
+  for (int index = 0; index < count; ++index) open.emplace_back(to, "leaking");
   for (auto line = std::prev(open.end(), count); !is_silent && line != open.end(); ++line)
     line->send(protocol::MetadataRequest(), 12);
 }
 
 }  // namespace
 
-std::function<void()> leak_connections(int node) {
+std::function<void()> leak_connections(int node, int port) {
   const auto ends = std::make_shared<bool>(false);
-  scheduler().spawn(scheduler().process(), [node, ends, is_silent = scheduler().dice().one_in(4)] {
+  scheduler().spawn(scheduler().process(), [to = Endpoint{node, port}, ends,
+                                            is_silent = port != kBrokerPort || scheduler().dice().one_in(4)] {
     std::list<Connection> open;
     for (int count = kFirstConnections; !*ends; count = 3) {
       try {
-        open_connections(open, node, count, is_silent);
+        open_connections(open, to, count, is_silent);
       } catch (const Setback& setback) {
         note_detail("the leak: " + setback.text);
       }

@@ -6,6 +6,6 @@
 namespace barnabas::node::simulation {
 
 // The leak runs on a thread of its own, until the result is called.
-std::function<void()> leak_connections(int node);
+std::function<void()> leak_connections(int node, int port);
 
 }  // namespace barnabas::node::simulation

@@ -48,7 +48,8 @@ class Operator final : public Workload {
     if (plan_.brokers.size() > 1 && dice_.one_in(2))
       all.insert(all.end(), 3, {"change_nodes", &Operator::change_nodes});
     if (plan_.disks > 1) all.push_back({"move_to_disk", &Operator::move_to_disk});
-    if (plan_.has_changing_voters && !plan_.resizes) all.insert(all.end(), 5, {"change_voter", &Operator::change_voter});
+    if (plan_.has_changing_voters && !plan_.resizes)
+      all.insert(all.end(), 5, {"change_voter", &Operator::change_voter});
     operations_ = dice_.sample(all, dice_.pick<std::size_t>({1, 2, 3, 5, all.size()}));
   }
 
@@ -103,20 +104,20 @@ class Operator final : public Workload {
   }
 
   Ids any_replicas() {
-    return dice_.sample(plan_.brokers,
-                        dice_.between(plan_.is_redundant ? plan_.copies : 1, plan_.copies));
+    return dice_.sample(plan_.brokers, dice_.between(plan_.is_redundant ? plan_.copies : 1, plan_.copies));
   }
 
-  // It leaves most records, so that losses still show.
+  // It leaves most records, so that losses still show. A follower of kIdle may miss nothing but a deletion.
   void delete_records() {
-    const Partition partition = client_.any_partition(kPlain);
+    const Partition partition = client_.any_partition(dice_.pick({kPlain, kIdle}));
     Ledger& ledger = history_.ledger(partition);
     protocol::DeleteRecordsRequest request;
     request.timeout_ms = kWaitMs;
-    request.topics.emplace_back().name = kPlain;
+    request.topics.emplace_back().name = partition.topic;
     auto& wanted = request.topics[0].partitions.emplace_back();
     wanted.partition_index = partition.number;
-    ledger.ask_deletion(dice_.between<std::int64_t>(0, ledger.end() / 2));
+    ledger.ask_deletion(partition.topic == kIdle ? std::min(ledger.deletable() + 1, ledger.end())
+                                                 : dice_.between<std::int64_t>(0, ledger.end() / 2));
     wanted.offset = ledger.deletable();
     note_detail(concat("The operator deletes ", partition, " below ", wanted.offset));
     client_.ask<protocol::DeleteRecordsResponse>(client_.leader(partition), request, 2);
@@ -171,8 +172,8 @@ class Operator final : public Workload {
     request.is_dry_run = kind == kRemove;
     request.node_id = dice_.element(plan_.nodes);
     request.topic = dice_.pick({kPlain, kKeyed});
-    request.replication_factor = static_cast<std::int16_t>(
-        dice_.between(plan_.is_redundant ? plan_.copies : 1, plan_.resizes ? plan_.copies : plan_.brokers.size()));
+    request.replication_factor = static_cast<std::int16_t>(dice_.between(
+        plan_.is_redundant ? plan_.copies : 1, plan_.resizes ? plan_.copies : plan_.brokers.size()));
     request.throttle = dice_.pick({-1, 0, 200'000});
     note_detail(concat("The operator asks for the change ", static_cast<int>(kind), " with ", request.topic,
                        " and the factor ", request.replication_factor));

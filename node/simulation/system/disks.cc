@@ -94,7 +94,9 @@ class Mounts final : public storage::FileSystem {
   template <class Method, class... More>
   auto pass_with_descriptor(Access access, Method method, Path path, const More&... more)
       -> decltype(pass(access, method, path, more...)) {
-    if (scheduler().process().shortages > 0) return std::unexpected(storage::IoError{EMFILE, "opening " + path});
+    if (scheduler().process().shortages > 0)
+      return std::unexpected(
+          storage::IoError{EMFILE, (access == Access::kSync ? "opening for a sync " : "opening ") + path});
     return pass(access, method, path, more...);
   }
 
@@ -102,8 +104,8 @@ class Mounts final : public storage::FileSystem {
   explicit Mounts(std::vector<Disk*> disks) : disks_(std::move(disks)) {}
 
   IoResult<std::shared_ptr<storage::File>> open(Path path, storage::OpenMode mode) override {
-    auto file = pass_with_descriptor(mode == storage::OpenMode::kRead ? Access::kRead : Access::kChange, &FileSystem::open,
-                     path, mode);
+    auto file = pass_with_descriptor(mode == storage::OpenMode::kRead ? Access::kRead : Access::kChange,
+                                     &FileSystem::open, path, mode);
     if (!file) return file;
     return std::make_shared<MountedFile>(disk_of(path), std::move(*file));
   }
@@ -131,7 +133,9 @@ class Mounts final : public storage::FileSystem {
   IoResult<void> sync_directory(Path path) override {
     return pass_with_descriptor(Access::kSync, &FileSystem::sync_directory, path);
   }
-  IoResult<void> sync_all(Path path) override { return pass_with_descriptor(Access::kSync, &FileSystem::sync_all, path); }
+  IoResult<void> sync_all(Path path) override {
+    return pass_with_descriptor(Access::kSync, &FileSystem::sync_all, path);
+  }
   bool is_shared(Path) override { return false; }
   // A host runs one process at a time, and a killed one could not release a lock.
   IoResult<std::unique_ptr<storage::FileLock>> lock(Path path) override {

@@ -106,7 +106,7 @@ void Scheduler::yield() {
 }
 
 void Scheduler::maybe_interrupt() {
-  if (process().host == kClientHost || --until_interruption_ > 0) return;
+  if (process().host == kClientHost || !may_interrupt_ || --until_interruption_ > 0) return;
   until_interruption_ = dice_.between(1, 2 * interruption_odds_);
   if (process().next_stall > 0s) return sleep(std::exchange(process().next_stall, 0s));
   yield();
@@ -114,11 +114,17 @@ void Scheduler::maybe_interrupt() {
 
 // In a rest, a whole exchange with another node can overtake the thread.
 void Scheduler::maybe_interrupt_at(const void* place) {
-  if (process().host == kClientHost || longest_rest_ == 0s) return maybe_interrupt();
+  if (process().host == kClientHost || !may_interrupt_ || longest_rest_ == 0s) return maybe_interrupt();
   Time& next_rest = next_rests_[place];
   if (now_ < next_rest || !dice_.one_in(4)) return maybe_interrupt();
   next_rest = now_ + dice_.up_to(2s + 200 * longest_rest_);
   sleep(dice_.up_to(longest_rest_));
+}
+
+void Scheduler::without_interruptions(FunctionRef<void()> work) {
+  may_interrupt_ = false;
+  work();
+  may_interrupt_ = true;
 }
 
 void Scheduler::at(Time time, std::function<void()> action) {

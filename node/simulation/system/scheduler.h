@@ -10,6 +10,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "common/function_ref.h"
 #include "common/resources/executor.h"
 #include "node/simulation/system/dice.h"
 
@@ -33,7 +34,7 @@ struct Process {
   std::weak_ptr<Executor> executor;
   std::map<int, std::shared_ptr<Descriptor>> descriptors;  // without files
   std::size_t most_descriptors = SIZE_MAX;
-  int shortages = 0;  // While this is above 0, no descriptor is left, also for files.
+  int shortages = 0;          // While this is above 0, no descriptor is left, also for files.
   std::vector<Thread*> held;  // They could run if the process were not frozen.
 };
 
@@ -68,6 +69,8 @@ class Scheduler {
   void maybe_interrupt();
   // Also lets a thread rest at each `place` in the code every few seconds, however rarely it is reached.
   void maybe_interrupt_at(const void* place);
+  // No other thread runs during `work`, unless that waits.
+  void without_interruptions(FunctionRef<void()> work);
   // `action` runs between two turns, and must not wait.
   void at(Time time, std::function<void()> action);
 
@@ -87,6 +90,7 @@ class Scheduler {
   const Time longest_rest_;
   std::unordered_map<const void*, Time> next_rests_;
   int until_interruption_ = 1;
+  bool may_interrupt_ = true;
   Time now_{};
   Process clients_;
   Thread* current_;

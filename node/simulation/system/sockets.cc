@@ -49,6 +49,7 @@ void Socket::connect(Endpoint to) {
 std::int64_t Socket::send(ByteView bytes) {
   if (error_ != 0) return -EPIPE;
   if (!is_connected() || room() == 0) return -EAGAIN;
+  for (const auto& tap : the_network().taps) tap(*this, bytes);
   bytes = bytes.first(std::min(bytes.size(), room()));
   unread_bytes_ += bytes.size();
   scheduler().note(crc32c(bytes));

@@ -3,6 +3,8 @@
 
 #include <array>
 #include <deque>
+#include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -36,6 +38,7 @@ struct Network {
   std::map<std::pair<int, int>, Link> links;
   std::map<Endpoint, Socket*> listeners;
   std::uint16_t last_port = 0;
+  std::list<std::function<void(Socket&, ByteView)>> taps;  // They see each send before it leaves.
 };
 
 Network& the_network();

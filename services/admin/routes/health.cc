@@ -65,7 +65,9 @@ void get_readiness(Service& service, RequestPtr request, Responder responder) {
 void get_in_sync(Service& service, const RequestPtr&, Responder responder) {
   std::string reason = service.node ? service.node->trouble() : "";
   if (service.node && reason.empty()) reason = service.node->backlog();
-  responder.send(readiness_response({reason.empty(), reason}));
+  const bool is_ready = reason.empty();
+  if (service.node && is_ready) reason = service.node->quorum_outage();
+  responder.send(readiness_response({is_ready, reason}));
 }
 
 void get_status(Service& service, const RequestPtr&, Responder responder) {
