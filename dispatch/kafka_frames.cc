@@ -124,9 +124,10 @@ void KafkaFrames::add_witness(ClientConnection& client, ByteView frame) const {
 
 // Only after the login, so that nobody without one can displace a connection.
 bool KafkaFrames::introduce(network::Connection& connection, ListedClient& client,
-                            std::string_view client_id) const {
+                            std::string_view client_id) {
   if (client.is_introduced || (client.login && !client.login->is_done())) return true;
   client.is_introduced = true;
+  channels_.add(client, client_id, connection.id());
   network::Introduction introduction = introduction_of(client_id);
   introduction.is_essential |= serves_only_nodes_;
   return connection.introduce(introduction);
@@ -137,6 +138,8 @@ void KafkaFrames::on_frame(network::Connection& connection, SharedBytes frame, n
   if (client->login && client->login->take(connection, *client, frame, slot)) return;
   const std::string_view client_id = client_id_in(frame.view);
   if (!introduce(connection, static_cast<ListedClient&>(*client), client_id)) return;
+  if (channels_.is_given_up(*client, client_id, connection.id()))
+    return slot.close("its broker has gone over to a new connection");
   client->has_sent(client_id);
   if (client->needs_witness) add_witness(*client, frame.view);
   const Dispatcher* dispatcher = choose_ ? choose_(*client, client_id, api_key_in(frame.view)) : nullptr;
@@ -161,6 +164,7 @@ void KafkaFrames::on_close(network::Connection& connection, std::string_view rea
   if (client) note_closing(*client, reason);
   if (client && client->witness) client->witness->note_end();
   if (open_ != nullptr) open_->remove(connection);
+  channels_.forget(connection.id());
   Held::node_type dropped;  // outside the lock
   if (dispatcher_ == nullptr) {
     const MutexLock lock(mutex_);

@@ -9,6 +9,7 @@
 
 #include "common/mutex.h"
 #include "common/scheduler.h"
+#include "dispatch/change_channels.h"
 #include "dispatch/dispatcher.h"
 #include "dispatch/open_connections.h"
 #include "network/connection.h"
@@ -54,13 +55,14 @@ class KafkaFrames final : public network::FrameHandler {
   void on_close(network::Connection& connection, std::string_view reason) override;
 
  private:
-  bool introduce(network::Connection& connection, ListedClient& client, std::string_view client_id) const;
+  bool introduce(network::Connection& connection, ListedClient& client, std::string_view client_id);
   void add_witness(ClientConnection& client, ByteView frame) const;
   // False if serve() has been called meanwhile.
   bool hold(network::Connection& connection, SharedBytes& frame, network::ResponseSlot& slot);
 
   std::atomic<const Dispatcher*> dispatcher_ = nullptr;
   Choose choose_;
+  ChangeChannels channels_;
   bool follows_ = false;
   bool serves_only_nodes_ = false;
   OpenConnections* open_ = nullptr;

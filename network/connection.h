@@ -15,7 +15,7 @@ namespace barnabas::network {
 
 // The two ends of a connection. Constant for the life of the connection.
 struct ConnectionInfo {
-  std::uint64_t id = 0;  // unique in the process, from 1
+  std::uint64_t id = 0;  // ascends in the process, from 1
   std::string listener;
   std::string peer_address;  // "127.0.0.1", "::1"; IPv4 mapped into IPv6 is shown as IPv4
   std::uint16_t peer_port = 0;

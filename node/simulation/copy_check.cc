@@ -95,12 +95,13 @@ void CopyCheck::check_replicas(const Partition& partition, const controller::Par
                                Time time) {
   const std::int64_t promised = history_.ledgers.at(partition).placed_end(time);
   const std::string name = partition.to_string();
+  const bool is_empty = promised <= history_.ledgers.at(partition).deletable();  // Then it needs no segment.
   for (const Ids* nodes : {&state.isr, &state.elr})
     for (const int node : *nodes) {
       if (!state.has_replica(node))
         violate("candidates_are_complete", concat("node ", node, " may lead ", name, ", but has no replica"));
       const auto host = hosts_.find(node);
-      if (host == hosts_.end() || host->second.whole_since() > time ||
+      if (is_empty || host == hosts_.end() || host->second.whole_since() > time ||
           history_.damaged.at(name).contains(node))
         continue;
       std::int64_t& end = found_ends_[{partition, node}];

@@ -27,15 +27,14 @@ std::vector<Mishaps::Kind> Mishaps::possible_kinds() const {
     kinds.insert(kinds.end(), static_cast<std::size_t>(weight), kind);
   };
   const int redundant = plan_.is_redundant, synced = plan_.is_synced();
-  // A replica must not go back to before a tombstone that has expired.
-  const int may_go_back = redundant & (plan_.tombstone_time > 1h);
   add(4, {"kill", &Mishaps::kill, Reach::kNode});
   add(3, {"stop", &Mishaps::stop, Reach::kNode});
   add(1, {"restart_all", &Mishaps::restart_all, Reach::kCluster});
   add(2, {"freeze", &Mishaps::freeze, Reach::kNode});
   add(1, {"stall_thread", &Mishaps::stall_thread, Reach::kDelay});
   add(1, {"jump_clock", &Mishaps::jump_clock, Reach::kDelay});
-  add(8 * (may_go_back | synced), {"power_cut", &Mishaps::power_cut, synced ? Reach::kNode : Reach::kData});
+  add(8 * (may_go_back() || synced),
+      {"power_cut", &Mishaps::power_cut, synced ? Reach::kNode : Reach::kData});
   add(2 * synced, {"blackout", &Mishaps::blackout, Reach::kCluster});
   add(2, {"isolate", &Mishaps::isolate, Reach::kNode});
   add(1, {"one_way_cut", &Mishaps::one_way_cut, Reach::kCluster});
@@ -54,7 +53,7 @@ std::vector<Mishaps::Kind> Mishaps::possible_kinds() const {
   add(2, {"failed_write", &Mishaps::failed_write, Reach::kNode});
   add(plan_.is_tiered, {"absent_store", &Mishaps::absent_store, Reach::kDelay});
   add(8 * redundant, {"empty_disk", &Mishaps::empty_disk, Reach::kData});
-  add(2 * may_go_back, {"old_copy", &Mishaps::old_copy, Reach::kData});
+  add(2 * may_go_back(), {"old_copy", &Mishaps::old_copy, Reach::kData});
   add(4 * redundant, {"damage", &Mishaps::damage, Reach::kData});
   return kinds;
 }
@@ -345,8 +344,10 @@ Mishaps::Ending Mishaps::late_join(Host& host) {
   start();
   tend();
   const auto trap = std::make_shared<JoinTrap>(host.id());
-  if (trap->await_proposal() && host.id() == victim_ && plan_.is_redundant && dice_.one_in(2)) {
-    begin({"empty_disk", &Mishaps::empty_disk, Reach::kData}, host.id());
+  if (trap->await_proposal() && host.id() == victim_ && plan_.is_redundant && !dice_.one_in(4)) {
+    begin(may_go_back() ? Kind{"old_copy", &Mishaps::old_copy, Reach::kData}
+                        : Kind{"empty_disk", &Mishaps::empty_disk, Reach::kData},
+          host.id());
     end_last_fault();
   }
   return [trap] { trap->release(); };
@@ -360,8 +361,9 @@ Mishaps::Ending Mishaps::leaked_connections(Host& host) {
 Mishaps::Ending Mishaps::no_descriptors(Host& host) {
   if (!host.trouble().empty()) return freeze(host);  // A start would end.
   ++host.process().shortages;
-  host.excuse(
-      "opening for a sync");  // A change of a log's files that cannot be finished takes the disk offline.
+  // A change of a log's files that cannot be finished takes the directory offline.
+  for (const char* text : {"opening for a sync", "Too many open files: Input/output error"})
+    host.excuse(text);
   return [&process = host.process()] { --process.shortages; };
 }
 

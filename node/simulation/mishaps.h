@@ -61,6 +61,8 @@ class Mishaps {
     Ending end = {};
   };
 
+  // A replica must not go back to before a tombstone that has expired.
+  bool may_go_back() const { return plan_.is_redundant && plan_.tombstone_time > 1h; }
   std::vector<Kind> possible_kinds() const;
   bool spares_majority(const std::vector<Fault>& faults, Reach widest, bool has_three) const;
   void begin(Kind kind, int node);

@@ -131,6 +131,9 @@ std::optional<Uuid> LogManager::directory_of(const TopicPartition& partition) co
 void LogManager::shutdown(std::int64_t broker_epoch, bool keep_locks) {
   // Without a completed load() there is nothing valid to write to the checkpoints.
   if (loaded_) checkpoints_.stop_cleanly(broker_epoch);
+  // A log that could not be closed may be held for longer than the cache of its files exists.
+  for (const auto& log : table_.logs())
+    if (!log->folder().is_closed()) log->abandon();
   if (!keep_locks) log_dirs_.release_locks();
 }
 

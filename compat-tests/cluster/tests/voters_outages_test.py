@@ -137,6 +137,21 @@ def test_a_leak_of_http_connections_leaves_descriptors_for_the_rest(tmp_path):
 
 
 @pytest.mark.quick
+def test_a_late_change_on_a_connection_that_its_broker_has_given_up_is_not_served(tmp_path):
+    def connect(client_id):
+        connection = Connection(f"127.0.0.1:{node.controller_port}", seconds=2)
+        connection.client_id = client_id
+        connection.call("ApiVersions", {}, 0)
+        return connection
+
+    with Broker(tmp_path) as node:
+        old, other, new = (connect(f"broker-{number}-forwarding") for number in (7, 8, 7))
+        with pytest.raises(OSError):
+            old.call("ApiVersions", {}, 0)
+        assert [one.call("ApiVersions", {}, 0)["ErrorCode"] for one in (other, new)] == [0, 0]
+
+
+@pytest.mark.quick
 def test_a_lost_majority_is_the_first_thing_that_each_place_says(tmp_path):
     with three(tmp_path) as cluster:
         cluster.start()

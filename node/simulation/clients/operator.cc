@@ -217,6 +217,7 @@ class Operator final : public Workload {
     const std::string topic = dice_.pick({kPlain, kKeyed});
     const auto& row = dice_.element(kTopicValues);
     const std::string value = dice_.element(row.second);
+    note_detail(concat("The operator sets ", row.first, " of ", topic, " to ", value));
     history_.registers[concat(row.first, " of ", topic)].write(
         value, [&] { configure(client_, Resource::kTopic, topic, row.first, value); });
   }

@@ -70,7 +70,10 @@ void Stream::settle(const Batch& batch, const protocol::ProduceResponse& respons
   const std::string text =
       concat(first.name, " of producer ", first.stream, " with sequence ",
              records::BatchView(batch.bytes).base_sequence(), " to ", partition_, " on node ", node);
-  if (is_oldest && is_about_sequence(code) && ledger_.deletable() == 0 && !first.may_be_forgotten()) {
+  // As in Kafka, a marker after the expiry makes the producer known again, but without its sequence.
+  const bool may_have_expired =
+      history_.producer_time && scheduler().now() + most_clock_error() >= known_at_ + *history_.producer_time;
+  if (is_oldest && is_about_sequence(code) && ledger_.deletable() == 0 && !may_have_expired) {
     const Refusal refusal{partition_, &first, concat(text, " gets ", protocol::error_name(code))};
     if (history_.damaged[partition_.to_string()].empty()) violate("producers_are_served", refusal.text);
     history_.refusals.push_back(refusal);
