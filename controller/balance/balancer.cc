@@ -343,7 +343,10 @@ std::string Balancer::try_to_end(const Intent& intent) {
   if (intent.change == Change::kRestore && now.image->broker_active(intent.node)) {
     mover_.discard();
   } else if (const ChangeStatus left = mover_.progress(now, intent, now_ms()); left.moves_left > 0) {
-    return left.obstacle;
+    // A move may need another partition, such as that of the tiered segments' metadata.
+    const bool is_stalled_removal = intent.change == Change::kRemove && !left.obstacle.empty();
+    const std::string leaderless = is_stalled_removal ? leaderless_part(now, intent) : "";
+    return leaderless.empty() ? left.obstacle : leaderless;
   } else if (intent.change != Change::kRemove && intent.change != Change::kFactor) {
     if (!mover_.has_whole_plan())
       return "It waits for a broker that has just stopped, or for partitions that cannot move yet.";

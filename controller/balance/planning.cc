@@ -170,6 +170,18 @@ PlannedMoves plan_moves(const Situation& now) {
   return planned;
 }
 
+std::string leaderless_part(const Situation& now, const Intent& intent) {
+  std::size_t offline = 0;
+  now.for_each_partition([&](const TopicImage& topic, std::int32_t, const PartitionImage& partition) {
+    offline += !partition.has_leader() && intent.concerns(topic.id, partition.replicas);
+  });
+  if (offline == 0) return {};
+  return concat(
+      "It waits for ", counted(offline, "partition"),
+      " without a leader. Start a broker that has the records. If none can start, accept a possible "
+      "loss with barnabas leader-election --election-type unclean, or restore or delete the topic.");
+}
+
 std::string unfinished_part(const Situation& now, const Intent& intent) {
   std::size_t offline = 0, moving = 0, others = 0;
   now.for_each_partition([&](const TopicImage& topic, std::int32_t, const PartitionImage& partition) {
@@ -179,11 +191,7 @@ std::string unfinished_part(const Situation& now, const Intent& intent) {
       return;
     ++(!partition.has_leader() ? offline : is_moving(partition) ? moving : others);
   });
-  if (offline > 0)
-    return concat("It waits for ", counted(offline, "partition"),
-                  " without a leader. Start a broker that has the records. If none can start, accept a "
-                  "possible loss with "
-                  "barnabas leader-election --election-type unclean, or restore or delete the topic.");
+  if (offline > 0) return leaderless_part(now, intent);
   if (moving > 0)
     return concat("It waits for another reassignment of ", counted(moving, "partition"),
                   ". barnabas reassign-partitions --list shows it.");

@@ -19,5 +19,7 @@ PlannedMoves plan_moves(const Situation& now);
 std::size_t wanted_replicas(const Situation& now, const TopicImage& topic, const PartitionImage& partition);
 // Why a removal or a factor without moves has not reached its goal. Empty if it has.
 std::string unfinished_part(const Situation& now, const Intent& intent);
+// The same, only for partitions without a leader.
+std::string leaderless_part(const Situation& now, const Intent& intent);
 
 }  // namespace barnabas::controller::balance
