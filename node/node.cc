@@ -53,7 +53,7 @@ bool Node::is_removed(Directories wanted) const {
   const auto image = shared_.metadata.get();
   if (!controller::was_ever_removed(*image, node_id())) return false;
   std::vector<Uuid> directories = shared_.logs.log_dirs().online_ids();
-  const bool are_all_online = directories.size() >= shared_.logs.log_dirs().all().size();
+  const bool are_all_online = shared_.logs.log_dirs().offline_paths().empty();
   // A broker registers only the directories of its replicas.
   if (wanted == Directories::kAny || !is_broker())
     directories.push_back(shared_.logs.metadata_directory_id());

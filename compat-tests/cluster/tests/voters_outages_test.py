@@ -126,6 +126,7 @@ def test_a_leak_of_http_connections_leaves_descriptors_for_the_rest(tmp_path):
                              for name, port in ports.items()})
     node.enter = ["prlimit", "--nofile=256"]
     with node, contextlib.ExitStack() as leaked:
+        wait("all ports are open", lambda: "Kafka Server started" in node.log())
         for port in (*ports.values(), node.admin_port):
             for _ in range(270):
                 leaked.enter_context(socket.create_connection(("127.0.0.1", port), 2))
@@ -274,7 +275,8 @@ def test_a_removed_node_that_is_started_again_idles(tmp_path):
 
 def test_a_broker_with_its_metadata_elsewhere_rejoins(tmp_path):
     first = Broker(tmp_path / "first")
-    node = Broker(tmp_path / "second", {"barnabas.removed.rejoin": "true", "metadata.log.dir": tmp_path / "meta"})
+    node = Broker(tmp_path / "second", {"barnabas.removed.rejoin": "true"})
+    node.change({"metadata.log.dir": tmp_path / "meta"})
     join(node, 2, f"1@127.0.0.1:{first.controller_port}")
     with first, node:
         assert command("nodes remove 2", first).returncode == 0
