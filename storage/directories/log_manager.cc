@@ -494,7 +494,7 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
   auto log =
       open_log(environment_, {partition, topic_id, path}, std::move(config), {.is_new = true, .clean = true});
   if (!log) {
-    (void)remove_tree(files_, path);
+    give_up_folder(*directory, partition, path);
     return log;
   }
   // Without the mark, a start that finds both copies may ask the operator to choose.
@@ -509,6 +509,14 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
   preferred_.erase(partition);
   table_.add({*log, directory}, Role::kCurrent);
   return log;
+}
+
+// Beside another folder of its partition, it would end the next start. A rename needs no descriptor.
+void LogManager::give_up_folder(const LogDirectory& directory, const TopicPartition& partition,
+                                const std::string& folder) {
+  if (remove_tree(files_, folder)) return;
+  const std::string retired = join_path(directory.path(), free_name(partition.to_string(), "-delete"));
+  if (files_.rename(folder, retired)) deletions_.add_directory(retired, clock_.monotonic_ms());
 }
 
 // Returns "<partition>.<32 hex digits>-delete", shortened to the maximum length of a file name.
@@ -598,9 +606,7 @@ StorageResult<bool> LogManager::begin_move(const TopicPartition& partition, cons
   auto copy = open_log(environment_, {partition, current.log->topic_id(), directory}, current.log->config(),
                        {.is_new = true, .clean = true});
   if (!copy) {
-    // A rename needs neither space nor a descriptor. A second such folder would end the next start.
-    const std::string given_up = join_path(path, free_name(partition.to_string(), "-delete"));
-    if (files_.rename(directory, given_up)) deletions_.add_directory(given_up, clock_.monotonic_ms());
+    give_up_folder(*target, partition, directory);
     return std::unexpected(copy.error());
   }
   current.log->folder().set_moving(true);

@@ -177,6 +177,9 @@ class LogManager {
   void checkpoint_journals(bool only_large);
   void take_up_moves(const LoadPlan& plan);
   void drop_future(const TopicPartition& partition) REQUIRES(creation_);
+  // For a new folder whose log could not be opened.
+  void give_up_folder(const LogDirectory& directory, const TopicPartition& partition,
+                      const std::string& folder);
   void set_aside_unloaded_strays();
   StorageResult<void> set_aside_unloaded(const TopicPartition& partition, const LogTable::Unloaded& stray)
       REQUIRES(creation_);
