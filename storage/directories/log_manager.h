@@ -179,7 +179,7 @@ class LogManager {
   void drop_future(const TopicPartition& partition) REQUIRES(creation_);
   // For a new folder whose log could not be opened.
   void give_up_folder(const LogDirectory& directory, const TopicPartition& partition,
-                      const std::string& folder);
+                      const std::string& folder) REQUIRES(creation_);
   void set_aside_unloaded_strays();
   StorageResult<void> set_aside_unloaded(const TopicPartition& partition, const LogTable::Unloaded& stray)
       REQUIRES(creation_);
