@@ -194,7 +194,12 @@ void LogCheckpoints::stop_cleanly(std::int64_t broker_epoch) {
 OffsetMap LogCheckpoints::cleaner_offsets() const {
   OffsetMap all;
   const MutexLock lock(mutex_);
-  for (const auto& [directory, offsets] : cleaner_offsets_) all.insert(offsets.begin(), offsets.end());
+  for (const auto& [directory, offsets] : cleaner_offsets_)
+    for (const auto& entry : offsets) {
+      // A failed write or a crash can leave an entry in a directory that has lost the partition.
+      const auto current = cleaner_offsets_.size() > 1 ? table_.entry_of(entry.first).current : std::nullopt;
+      if (!current || current->directory == directory) all.insert(entry);
+    }
   return all;
 }
 

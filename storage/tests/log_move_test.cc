@@ -139,6 +139,21 @@ TEST_F(LogMove, ALogThatCannotStartAgainReportsNoOffsetThatItsFilesLack) {
   }
 }
 
+TEST_F(LogMove, OnlyTheDirectoryOfALogSaysHowFarItIsCompacted) {
+  fill(*open_log(), 20);
+  logs->checkpoints().write_cleaner_offset(kMoved, 30);
+  const Buffer old = files.content("/d1/cleaner-offset-checkpoint").value();
+  for (const auto& [from, to] : {std::pair("/d1", "/d2"), std::pair("/d2", "/d1")}) {
+    ASSERT_TRUE(logs->begin_move(kMoved, to).value());
+    copy_all();
+    ASSERT_TRUE(logs->finish_move(kMoved));
+    logs->checkpoints().write_cleaner_offset(kMoved, 45);
+    files.put(concat(from, "/cleaner-offset-checkpoint"), old);
+    restart(CrashLoss::kNothing);
+    EXPECT_EQ(logs->checkpoints().cleaner_offsets().at(kMoved), 45) << to;
+  }
+}
+
 TEST_F(LogMove, FutureReplicaIsDescribedWithItsLag) {
   fill(*open_log(), 5);
   ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());
