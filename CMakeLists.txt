@@ -2,7 +2,7 @@ set(BARNABAS_WAY_OUT "See \"Other systems\" in cmake/README.md, or build in a co
 if(CMAKE_VERSION VERSION_LESS 3.25)
   message(FATAL_ERROR "The build needs CMake 3.25 or newer (found ${CMAKE_VERSION}).\n${BARNABAS_WAY_OUT}")
 endif()
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4) # Debian 12, in which the image is built, has 3.25.
 # clang compiles the project much faster than g++. CXX in the environment names another compiler.
 if(NOT DEFINED ENV{CXX} AND NOT CMAKE_CXX_COMPILER AND NOT CMAKE_TOOLCHAIN_FILE)
   find_program(BARNABAS_CLANG clang++-19)
@@ -18,6 +18,7 @@ project(barnabas VERSION 0.4.0 LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 

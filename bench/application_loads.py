@@ -63,7 +63,7 @@ class Application:
                         "old records/s": got["old_records"] / self.seconds}
         return figures
 
-    def scaled(self, scale: float) -> "Application":
+    def scaled(self, scale: float) -> Application:
         return replace(self, seconds=max(1, int(self.seconds * scale)))
 
 

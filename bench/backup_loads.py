@@ -66,19 +66,19 @@ def wait_backed_up(broker: Broker) -> None:
                lambda: time.monotonic() - begun > metric(service, "barnabas_backup_age_seconds"), 300)
 
 
-def per_minute(name: str, requests: list[str], seconds: float) -> "Figures":
+def per_minute(name: str, requests: list[str], seconds: float) -> Figures:
     kinds = Counter("LIST" if "list-type" in line else line.split()[0] for line in requests)
     counts = {kind: kinds[kind] for kind in ("PUT", "LIST", "GET", "DELETE")} | {"all": len(requests)}
     return {f"{name}: {kind}/min": count * 60 / seconds for kind, count in counts.items()}
 
 
-def while_idle(name: str, relay: Relay, seconds: float) -> "Figures":
+def while_idle(name: str, relay: Relay, seconds: float) -> Figures:
     relay.requests.clear()
     time.sleep(seconds)
     return per_minute(name, relay.requests, seconds)
 
 
-def backup_requests(load: "Load", broker: Broker) -> "Figures":
+def backup_requests(load: Load, broker: Broker) -> Figures:
     interval = 60 * load.scale
     with contextlib.ExitStack() as stack:
         relay = start_with_minio(stack, broker, {INTERVAL: int(interval * 1000)})
@@ -91,7 +91,7 @@ def backup_requests(load: "Load", broker: Broker) -> "Figures":
         return {**figures, **while_idle("idle", relay, interval), "RSS MiB": broker.rss_mib()}
 
 
-def backup_bytes(load: "Load", on_disk: Broker) -> "Figures":
+def backup_bytes(load: Load, on_disk: Broker) -> Figures:
     """A round of the backup takes a second. The quiet load has the bytes of 30 s of backup_requests in it."""
     figures: Figures = {}
     history = max(20, int(30 * load.scale))
@@ -120,7 +120,7 @@ def timed_restore(new: Broker, topics: list[BulkTopic], *options: str) -> float:
     return time.monotonic() - begun
 
 
-def backup_restore(load: "Load", old: Broker) -> "Figures":
+def backup_restore(load: Load, old: Broker) -> Figures:
     """Restores the same backup twice: with the wait for the old cluster's heartbeats, and with --force."""
     with contextlib.ExitStack() as stack:
         stack.callback(shutil.rmtree, old.folder / "store", ignore_errors=True)
@@ -147,7 +147,7 @@ def backup_restore(load: "Load", old: Broker) -> "Figures":
     return {"restore s": seconds[1], "wait for heartbeats s": seconds[0] - seconds[1]}
 
 
-def backup_history(load: "Load", broker: Broker) -> "Figures":
+def backup_history(load: Load, broker: Broker) -> Figures:
     """Short intervals write a long history. The collector first runs ten intervals after a start."""
     figures: Figures = {}
 

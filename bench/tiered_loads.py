@@ -66,7 +66,7 @@ def download_mb_per_second(store: Store) -> float:
     return size / 1e6 / (time.monotonic() - begun)
 
 
-def old_records(load: "Load", broker: Broker, uses_s3: bool) -> "Figures":
+def old_records(load: Load, broker: Broker, uses_s3: bool) -> Figures:
     """Reads the same records from the broker's disk, and then from the store."""
     topic = {"bootstrap": broker.address, "topic": "old", "records": int(60_000 * load.scale)}
 
@@ -102,7 +102,7 @@ def old_records(load: "Load", broker: Broker, uses_s3: bool) -> "Figures":
                 "peak RSS MiB": peak_rss_mib(broker)}
 
 
-def distant_store(load: "Load", broker: Broker) -> "Figures":
+def distant_store(load: Load, broker: Broker) -> Figures:
     """Each read has a topic of its own, so that it finds nothing in a cache."""
     figures: Figures = {}
 
@@ -149,7 +149,7 @@ def distant_store(load: "Load", broker: Broker) -> "Figures":
         return {**figures, "search s": time.monotonic() - begun, "peak RSS MiB": peak_rss_mib(broker)}
 
 
-def many_segments(load: "Load", on_disk: Broker) -> "Figures":
+def many_segments(load: Load, on_disk: Broker) -> Figures:
     """Each record fills a segment. Compares the costs after the first and the last of 100 steps."""
     step = int(1000 * load.scale)
     figures: Figures = {}

@@ -1,6 +1,6 @@
 # cmake -DROOT=CHECKOUT -DVERSION=1.2.3 -DOUTPUT=FILE -P version.cmake: writes the definition for apps/main/version.h,
 # unless it is unchanged. Reads the commit from the files of git, because the build of the image has only a few of them.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 
 # Sets `result` to the first line of the file that matches; to nothing if there is none.
 function(matching_line file pattern result)

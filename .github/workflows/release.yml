@@ -17,6 +17,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
       - run: .ci/in-debian ./dev release "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v4
         with:

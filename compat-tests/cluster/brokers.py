@@ -25,7 +25,7 @@ class Brokers:
         self.sent: list[str] = []
 
     @staticmethod
-    def combined(kinds: Sequence[type[Broker]], folder: Path) -> "Brokers":
+    def combined(kinds: Sequence[type[Broker]], folder: Path) -> Brokers:
         """Returns three nodes that are controllers, too, and are not running yet."""
         nodes = dict(zip(BROKERS, new_nodes(kinds, folder, {}), strict=True))
         return Brokers(folder, PROGRAM, nodes)

@@ -18,7 +18,7 @@ class Writer:
         self.acknowledged: dict[str, tuple[int, int]] = {}  # partition and offset, by value
         self.errors: list[str] = []
 
-    def __enter__(self) -> "Writer":
+    def __enter__(self) -> Writer:
         self.cluster.tool(f"topics --create --if-not-exists --topic {self.topic} --partitions 6 "
                           "--replication-factor 3")
         config = self.cluster.folder / f"writer-{self.prefix}.properties"  # the others read theirs meanwhile

@@ -72,7 +72,7 @@ def read(address: str, topic: str, starts: Mapping[int, int]) -> dict[int, dict[
 class Producer:
     """An idempotent producer, which uses the old transaction protocol if it has a name."""
 
-    def __init__(self, ledger: "Ledger", name: str | None) -> None:
+    def __init__(self, ledger: Ledger, name: str | None) -> None:
         self.ledger = ledger
         self.name = name
         self.sequence = 0

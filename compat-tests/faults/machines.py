@@ -102,7 +102,7 @@ class Cluster:
             if not node.runs():
                 node.launch()
 
-    def start(self) -> "Cluster":
+    def start(self) -> Cluster:
         """Starts all that is down, and waits until the cluster is whole."""
         if self.layout == "zookeeper" and not self.zookeeper.runs():
             self.zookeeper.start()

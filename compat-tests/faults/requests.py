@@ -1,7 +1,6 @@
 """Requests that the tests of replicas need in addition to those of harness/calls.py."""
 import itertools
 from collections.abc import Callable, Mapping, Sequence
-from typing import TypeVar
 
 from faults.batches import Batch, split, visible
 from harness import calls
@@ -9,12 +8,11 @@ from harness.broker import Settings
 from harness.codec import Values
 from harness.waiting import eventually
 
-Result = TypeVar("Result")
 TOPIC, BROKER = 2, 4  # These are the types of resources that have settings.
 TOPIC_ALREADY_EXISTS = 36
 
 
-def retried(what: str, call: Callable[[], Result], seconds: float = 40) -> Result:
+def retried[Result](what: str, call: Callable[[], Result], seconds: float = 40) -> Result:
     """Returns the result of the first call that raises neither OSError nor KeyError."""
     results: list[Result] = []
     errors: list[Exception] = []

@@ -84,7 +84,7 @@ class Runner(threading.Thread):
                 return
 
     @staticmethod
-    def end_all(runners: Sequence["Runner"]) -> None:
+    def end_all(runners: Sequence[Runner]) -> None:
         for runner in runners:
             runner.ends = True
             runner.urged.set()

@@ -77,7 +77,7 @@ class Broker:
     admin_port: int
 
     def __init__(self, folder: Path | str, settings: Settings | None = None, binary: Path | str | None = None,
-                 like: "Broker | None" = None) -> None:
+                 like: Broker | None = None) -> None:
         """`like` is another broker that is not running: this one uses its folder and ports."""
         self.folder = Path(folder)
         self.folder.mkdir(parents=True, exist_ok=True)

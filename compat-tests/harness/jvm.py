@@ -44,8 +44,8 @@ def compile_sources() -> None:
         return
     new = HOME / "classes.new"  # programs of other parts may be running
     shutil.rmtree(new, ignore_errors=True)
-    words: list[str | Path] = ["javac", "-Xlint:all,-processing,-try,-varargs", "-Werror", "-d", new,
-                               "-cp", f"{HOME}/libs/*"]
+    words: list[str | Path] = ["javac", "--release=25", "-Xlint:all,-processing,-try,-varargs", "-Werror",
+                               "-d", new, "-cp", f"{HOME}/libs/*"]
     done = subprocess.run([*words, *sources], stdin=subprocess.DEVNULL, check=False, capture_output=True,
                           text=True)
     if done.returncode:

@@ -1,11 +1,8 @@
 """Tests that are the steps of one long procedure."""
 from collections.abc import Callable, Mapping
-from typing import Generic, TypeVar
-
-Subject = TypeVar("Subject")
 
 
-class Steps(Generic[Subject]):
+class Steps[Subject]:
     """Applies named actions to one subject, in their order and once each."""
 
     def __init__(self, subject: Subject, actions: Mapping[str, Callable[[Subject], object]]) -> None:

@@ -39,7 +39,7 @@ def wait_for(what: str, found: Callable[[], object], wanted: object) -> None:
 class Member:
     """A process that is in the group until it is stopped; its output becomes events of the group."""
 
-    def __init__(self, group: "Group", client: str, protocol: str) -> None:
+    def __init__(self, group: Group, client: str, protocol: str) -> None:
         self.name = f"{client}-{protocol}"
         self.protocol = protocol
         self.assigned: set[int] = set()
@@ -54,7 +54,7 @@ class Member:
         self.reader = threading.Thread(target=self.read, args=[group], daemon=True)
         self.reader.start()
 
-    def read(self, group: "Group") -> None:
+    def read(self, group: Group) -> None:
         for line in self.program.lines():
             micros, what, *words = line.split()
             if what == "assigned":

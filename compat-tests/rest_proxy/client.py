@@ -76,7 +76,7 @@ class Rest:
         answer = self.call("POST", f"/topics/{topic}", {"records": records}, media_type("json"))
         assert not any(one["error"] for one in answer["offsets"]), answer
 
-    def consumer(self, group: str, *topics: str, **settings: object) -> "Rest":
+    def consumer(self, group: str, *topics: str, **settings: object) -> Rest:
         """In the names of `settings`, an underscore stands for a dot."""
         body = {"format": "json", "auto.offset.reset": "earliest",
                 **{key.replace("_", "."): value for key, value in settings.items()}}

@@ -22,7 +22,7 @@ PIECE_BYTES = 1 << 20  # The checksum of a larger upload is not verified, to sav
 class Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
-    server: "DistantStore"
+    server: DistantStore
 
     def handle(self) -> None:
         with contextlib.suppress(OSError):  # brokers stop

@@ -67,7 +67,7 @@ def changed(content: bytes) -> bytes:
 class Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
-    server: "Relay"
+    server: Relay
 
     def handle(self) -> None:
         with contextlib.suppress(OSError):  # brokers are killed

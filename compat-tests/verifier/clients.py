@@ -3,14 +3,12 @@ import contextlib
 from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
-from typing import TypeVar
 
 from harness import jvm
 from harness.broker import ROOT
 from harness.waiting import wait
 from verifier.checker import Judge, Reader, Silence, Worker, parse_reader, parse_worker
 
-History = TypeVar("History", Worker, Reader)
 PARTITIONS = 3
 WORKLOAD = ROOT / "build/release/compat_workload"
 
@@ -47,7 +45,8 @@ class Clients:
         return judge(folder, number, silence)
 
 
-def read_history(path: Path, parse: Callable[[str, list[str]], History], name: str | None = None) -> History:
+def read_history[History: (Worker, Reader)](path: Path, parse: Callable[[str, list[str]], History],
+                                            name: str | None = None) -> History:
     return parse(name or path.name.removesuffix(".history"), path.read_text().splitlines())
 
 

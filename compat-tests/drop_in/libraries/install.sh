@@ -7,11 +7,11 @@ BARNABAS_ROOT=$here/../../..
 home=$PWD/build/testcontainers
 mkdir -p "$home"
 case $1 in
-  python) python_tools "$home/python" testcontainers==4.15.0 packaging==25.0 ;;
+  python) python_tools "$home/python" testcontainers==4.16.0 packaging==26.4 ;;
   node)
     need compat
     [ -d "$home/node_modules/@testcontainers/kafka" ] ||
-      npm install --silent --ignore-scripts --prefix "$home" @testcontainers/kafka@11.14.0 ;;
+      npm install --silent --ignore-scripts --prefix "$home" @testcontainers/kafka@12.2.0 ;;
   java)
     need java
     [ "$home/jars" -nt "$here/pom.xml" ] || mvn -q -B -f "$here/pom.xml" -DoutputDirectory="$home/jars" \

@@ -7,7 +7,7 @@ BARNABAS_ROOT=$here/../../..
 home=$PWD/build/registry
 mkdir -p "$home"
 case $1 in
-  python) python_tools "$home/python" 'confluent-kafka[avro,json,protobuf,schemaregistry]==2.16.1' ;;
+  python) python_tools "$home/python" 'confluent-kafka[avro,json,protobuf,schemaregistry]==2.16.2' ;;
   node)
     need compat
     [ -d "$home/node_modules/@confluentinc/schemaregistry" ] ||
@@ -15,7 +15,7 @@ case $1 in
   go) go_build "$here" build/registry/orders 1 ;; # the serializers import the client
   avro)
     need java
-    [ -f "$home/jars/jackson-datatype-json-org-2.20.0.jar" ] ||
+    [ -f "$home/jars/jackson-datatype-json-org-2.23.1.jar" ] ||
       mvn -q -B -f "$here/pom.xml" -DoutputDirectory="$home/jars" \
       org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies ;;
 esac

@@ -29,7 +29,7 @@ export function difference(before, after) {
         old[left] === now[right] ? at(left + 1, right + 1) + 1 : Math.max(at(left + 1, right), at(left, right + 1));
   /** @type {Line[]} */
   const lines = before.slice(0, head).map((text) => ({ mark: " ", text }));
-  for (let [left, right] = [0, 0]; left < old.length || right < now.length; ) {
+  for (let [left, right] = [0, 0]; left < old.length || right < now.length;) {
     if (old[left] === now[right]) {
       lines.push({ mark: " ", text: old[left++] ?? "" });
       right++;

@@ -66,7 +66,7 @@ export async function* backwards(reading) {
  * @returns {AsyncGenerator<Batch>}
  */
 export async function* forwards(reading, start) {
-  for (let query = start; ; ) {
+  for (let query = start; ;) {
     /** @type {RecordList} */
     const part = await get(...request(reading, "records", { ...query, limit: PAGE }), reading.signal);
     yield { records: part.data, isLast: part.metadata.next === null };
@@ -81,7 +81,7 @@ export async function* forwards(reading, start) {
  * @returns {AsyncGenerator<Batch>}
  */
 export async function* matches(reading, search) {
-  for (let query = search; ; ) {
+  for (let query = search; ;) {
     /** @type {RecordSearch} */
     const part = await get(...request(reading, "records/search", { ...query, allow_incomplete: true }), reading.signal);
     yield {
