@@ -132,6 +132,7 @@ Result<FetchPlan, ErrorCode> FetchPlan::make(const FetchRequest& request, std::i
     sessions.remove(session->id);
     return plan;
   }
+  sessions.note_use(*session);  // only now, because it says nothing about the partitions that have left
   session->next_epoch = epoch_after(session->next_epoch);
   session->set_viewer(viewer);
   plan.take_due(*session);

@@ -171,9 +171,11 @@ std::shared_ptr<FetchSession> FetchSessionCache::create(bool by_topic_id, std::s
 std::shared_ptr<FetchSession> FetchSessionCache::find(std::int32_t id) {
   const SpreadReadLock lock(mutex_);
   const auto found = by_id_.find(id);
-  if (found == by_id_.end()) return nullptr;
-  *found->second->session->used_ms = clock_.monotonic_ms();
-  return found->second->session;
+  return found == by_id_.end() ? nullptr : found->second->session;
+}
+
+void FetchSessionCache::note_use(const FetchSession& session) const {
+  *session.used_ms = clock_.monotonic_ms();
 }
 
 void FetchSessionCache::remove(std::int32_t id) {

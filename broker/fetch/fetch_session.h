@@ -148,8 +148,9 @@ class FetchSessionCache {
   // Evicts sessions that were unused for `min_eviction_ms`. As in Kafka, a follower also takes the slot of a
   // consumer that is active.
   std::shared_ptr<FetchSession> create(bool by_topic_id, std::size_t partitions, bool is_follower);
-  // Returns the session and marks it as recently used. Null if the id is unknown.
+  // Null if the id is unknown.
   std::shared_ptr<FetchSession> find(std::int32_t id);
+  void note_use(const FetchSession& session) const;
   void remove(std::int32_t id);
   std::size_t size() const;
   // Number of sessions evicted since the broker started.

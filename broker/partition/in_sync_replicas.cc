@@ -105,11 +105,14 @@ std::optional<std::int64_t> InSyncReplicas::highest_follower_end(std::int64_t no
 }
 
 // A successor is among the silent replicas, and so are the followers that it needs for a commit.
-bool InSyncReplicas::is_followed_after(std::int64_t time_ms, std::int32_t min_in_sync) const {
+bool InSyncReplicas::is_followed(FetchesSince& fetches, std::int64_t now_ms, std::int32_t min_in_sync) const {
   std::size_t silent = 0;
   bool may_lead = false;
   for (const Follower& follower : followers_) {
-    if (follower.last_request_ms() > time_ms) continue;
+    const std::int64_t last_ms = follower.last_request_ms();
+    if (last_ms > fetches.asked_ms &&
+        last_ms > fetches.first_ms.try_emplace(follower.broker, now_ms).first->second)
+      continue;
     ++silent;
     may_lead |= counts(follower.broker) || is_short_of(min_in_sync);
   }

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -29,6 +30,13 @@ inline constexpr std::int32_t kBytesOfFullFollower = -1;
 // The time of the last request in a fetch session. Each request repeats the follower's position in all
 // partitions of the session, although the leader reads only those that have changed.
 using SessionTime = std::shared_ptr<const std::atomic<std::int64_t>>;
+
+// The first fetch of each follower may be old, for example after a network fault. Its second one follows a
+// response.
+struct FetchesSince {
+  std::int64_t asked_ms = 0;
+  std::map<std::int32_t, std::int64_t> first_ms = {};  // by broker, when its first fetch was noticed
+};
 
 // A replica that consumers can read from.
 struct ReadableReplica {
@@ -56,8 +64,8 @@ class InSyncReplicas {
   bool has_follower(std::int32_t broker) const;
   // Whether an in-sync follower has not fetched in this leader epoch yet. Nothing is committed until it has.
   bool awaits_follower() const;
-  // Whether the fetches after `time_ms` show that no other leader had committed a record by then.
-  bool is_followed_after(std::int64_t time_ms, std::int32_t min_in_sync) const;
+  // Whether the fetches since a question show that no other leader had committed a record by then.
+  bool is_followed(FetchesSince& fetches, std::int64_t now_ms, std::int32_t min_in_sync) const;
   // Whether that many replicas are known to have all committed records. Otherwise committed() may be too low.
   bool has_enough_complete(std::int32_t min_in_sync) const;
   // The highest log end of all followers; nullopt until all have fetched in this leader epoch. Does not wait

@@ -15,24 +15,17 @@ constexpr std::int64_t kOutlastsOldLeaseMs = 6'000;
 struct LeadershipDoubt {
   std::weak_ptr<Partition> partition;
   Partition::Committed done;
-  std::int64_t since_ms = 0;
-  std::int64_t asked_ms = 0;
-  // The first fetch of a follower may be old, for example after a pause of this process. The second one
-  // follows a response.
-  int rounds = 2;
+  FetchesSince fetches;
 };
 
 void resolve_doubt(const LeadershipCheck& check, LeadershipDoubt doubt) {
   using protocol::ErrorCode;
-  const std::int64_t waited_ms = check.clock.monotonic_ms() - doubt.asked_ms;
+  const std::int64_t waited_ms = check.clock.monotonic_ms() - doubt.fetches.asked_ms;
   const bool has_lease = check.has_lease();
   const auto partition = doubt.partition.lock();
   if (!partition || !partition->is_leader()) return doubt.done(ErrorCode::kNotLeaderOrFollower);
   if (has_lease && waited_ms >= kOutlastsOldLeaseMs) return doubt.done(ErrorCode::kNone);
-  while (partition->watermark().is_followed_after(doubt.since_ms)) {
-    if (--doubt.rounds == 0) return doubt.done(ErrorCode::kNone);
-    doubt.since_ms = check.clock.monotonic_ms();
-  }
+  if (partition->watermark().is_followed(doubt.fetches)) return doubt.done(ErrorCode::kNone);
   if (!has_lease && waited_ms >= kLeadershipTimeoutMs) return doubt.done(ErrorCode::kRequestTimedOut);
   check.hurry_followers();
   const std::chrono::milliseconds pause(std::clamp<std::int64_t>(waited_ms / 4, 1, kMaxLeadershipPollMs));
@@ -43,8 +36,7 @@ void resolve_doubt(const LeadershipCheck& check, LeadershipDoubt doubt) {
 }  // namespace
 
 void LeadershipCheck::run(const std::shared_ptr<Partition>& partition, Partition::Committed done) const {
-  const std::int64_t now_ms = clock.monotonic_ms();
-  resolve_doubt(*this, {partition, std::move(done), now_ms, now_ms});
+  resolve_doubt(*this, {partition, std::move(done), {clock.monotonic_ms()}});
 }
 
 }  // namespace barnabas::broker

@@ -189,9 +189,9 @@ bool Watermark::awaits_follower() const {
   return leads_ && replicas_.awaits_follower();
 }
 
-bool Watermark::is_followed_after(std::int64_t time_ms) const {
+bool Watermark::is_followed(FetchesSince& fetches) const {
   const MutexLock lock(mutex_);
-  return leads_ && replicas_.is_followed_after(time_ms, min_in_sync_);
+  return leads_ && replicas_.is_followed(fetches, now_ms(), min_in_sync_);
 }
 
 std::optional<std::int64_t> Watermark::highest_follower_end(std::int64_t offset) const {

@@ -94,8 +94,8 @@ class Watermark {
   Standing standing_of(std::int32_t broker) const;
   // See InSyncReplicas::awaits_follower. False if this broker does not lead.
   bool awaits_follower() const;
-  // See InSyncReplicas::is_followed_after. False if this broker does not lead.
-  bool is_followed_after(std::int64_t time_ms) const;
+  // See InSyncReplicas::is_followed. False if this broker does not lead.
+  bool is_followed(FetchesSince& fetches) const;
   // See InSyncReplicas::highest_follower_end. Nullopt if this broker does not lead.
   std::optional<std::int64_t> highest_follower_end(std::int64_t offset = INT64_MAX) const;
   std::vector<ReadableReplica> readable_at(std::int64_t offset) const;

@@ -47,6 +47,9 @@ TEST_F(ProducerExpiration, ExpiresVerifications) {
   EXPECT_EQ(log->producers().begin_verification(request), guard);
   harness.clock.advance_ms(1);
   log->producers().expire();
+  EXPECT_EQ(log->producers().begin_verification(request), guard) << "Its last use counts";
+  harness.clock.advance_ms(1'000);
+  log->producers().expire();
   EXPECT_NE(log->producers().begin_verification(request), guard);
 }
 

@@ -182,7 +182,7 @@ TEST_F(FetchSessions, FullCacheEvictsOnlyIdleSessions) {
   EXPECT_EQ(open({"a"}), 0);
   EXPECT_EQ(cache.evictions(), 0);
   clock.advance_ms(1500);
-  EXPECT_TRUE(cache.find(first));
+  cache.note_use(*cache.find(first));
   EXPECT_NE(open({"a"}), 0);
   EXPECT_EQ(cache.evictions(), 1);
   EXPECT_TRUE(cache.find(first));

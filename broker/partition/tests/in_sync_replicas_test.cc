@@ -98,15 +98,20 @@ TEST_F(InSyncReplicasTest, ANewLeaderAwaitsOnlyTheFollowersInSync) {
 TEST_F(InSyncReplicasTest, OnlyLaterFetchesRuleOutASuccessor) {
   fetch(2, 110);
   fetch(3, 110);
-  const std::int64_t asked = now++;
-  EXPECT_FALSE(replicas.is_followed_after(asked, 2));
+  FetchesSince asked{now++};
+  EXPECT_FALSE(replicas.is_followed(asked, now, 2));
+  for (const std::int32_t broker : {2, 3}) {
+    fetch(broker, 110);
+    EXPECT_FALSE(replicas.is_followed(asked, now++, 2)) << "The first fetch of each may be old";
+  }
   fetch(2, 110);
-  EXPECT_TRUE(replicas.is_followed_after(asked, 2));
-  EXPECT_FALSE(replicas.is_followed_after(asked, 1));  // broker 3 could commit alone
+  EXPECT_TRUE(replicas.is_followed(asked, now, 2));
+  EXPECT_FALSE(replicas.is_followed(asked, now, 1));  // broker 3 could commit alone
   replicas.update(image_of({1, 2}, 8), now);
-  EXPECT_TRUE(replicas.is_followed_after(asked, 1));
+  EXPECT_TRUE(replicas.is_followed(asked, now, 1));
   replicas.update(image_of({1}, 9), now);
-  EXPECT_FALSE(replicas.is_followed_after(now, 2));  // an eligible replica could lead
+  asked = {now};
+  EXPECT_FALSE(replicas.is_followed(asked, now, 2));  // an eligible replica could lead
 }
 
 TEST_F(InSyncReplicasTest, ANewLeaderThatIsAloneCommitsWhatTheEligibleReplicasHaveToo) {
