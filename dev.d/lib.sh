@@ -126,6 +126,12 @@ python_tools() {
   echo "$*" >"$home/stamp"
 }
 
+# Installs the Python packages of compat-tests/harness, which the benchmarks use, too.
+need_harness() {
+  python_tools build/pytest pytest==9.2.0 pytest-xdist==3.9.0 cryptography==51.0.1 confluent-kafka==2.16.2 \
+    playwright==1.66.1
+}
+
 # npm_tools FOLDER PACKAGE...: the same for packages of npm, in FOLDER/node_modules.
 npm_tools() {
   local home=$1

@@ -43,7 +43,10 @@ gzip -9n "$tree/usr/share/man/man1/barnabas.1"
 mkdir "$tree/DEBIAN" "$stage/debian"
 cp "$here"/debian/{conffiles,postinst,prerm,postrm} "$tree/DEBIAN/"
 printf 'Source: barnabas\n\nPackage: barnabas\nArchitecture: any\n' >"$stage/debian/control"
-libraries=$(cd "$stage" && dpkg-shlibdeps -O --warnings=0 "$tree/usr/bin/barnabas" | sed 's/^shlibs:Depends=//')
+# The loader may prefer the runtime of a newer GCC, which is of no package.
+debians=/usr/lib/$(dpkg-architecture -qDEB_HOST_MULTIARCH)
+libraries=$(cd "$stage" && dpkg-shlibdeps -O --warnings=0 "-l$debians" "$tree/usr/bin/barnabas" |
+  sed 's/^shlibs:Depends=//')
 sed "s/@version@/$version/; s/@architecture@/$architecture/; s/@libraries@/$libraries/
      s/@size@/$(du -sk --exclude=DEBIAN "$tree" | cut -f 1)/" "$here/debian/control.in" >"$tree/DEBIAN/control"
 (cd "$tree" && find usr -type f -print0 | sort -z | xargs -0 md5sum) >"$tree/DEBIAN/md5sums"
