@@ -15,6 +15,9 @@ PASSWORD = "store-secret"
 AUTHORITY = x509.BasicConstraints(ca=True, path_length=None)
 LOCAL = x509.SubjectAlternativeName([x509.DNSName("localhost"),
                                      x509.IPAddress(ipaddress.ip_address("127.0.0.1"))])
+SIGNS = x509.KeyUsage(digital_signature=True, content_commitment=False, key_encipherment=False,
+                      data_encipherment=False, key_agreement=False, key_cert_sign=True, crl_sign=True,
+                      encipher_only=False, decipher_only=False)
 CLIENT = x509.SubjectAlternativeName([x509.DNSName("client")])
 Key = rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey
 
@@ -65,6 +68,13 @@ class Certificates:
                                           now - 2 * day, now + days * day)
         for extension in extensions:
             builder = builder.add_extension(extension, critical=extension == AUTHORITY or not subject)
+        if extensions:  # Python's own checks demand these.
+            usual = [x509.SubjectKeyIdentifier.from_public_key(key.public_key()),
+                     x509.AuthorityKeyIdentifier.from_issuer_public_key(issuer_key.public_key()),
+                     *([SIGNS] if AUTHORITY in extensions else [])]
+            for extension in usual:
+                if all(given.oid != extension.oid for given in extensions):
+                    builder = builder.add_extension(extension, critical=extension == SIGNS)
         made = builder.sign(issuer_key, hashes.SHA256())
         (self / f"{name}.crt").write_bytes(made.public_bytes(Encoding.PEM))
         if digest != "sha256" or not extensions:  # the library does not write these any more
