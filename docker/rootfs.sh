@@ -21,7 +21,8 @@ ln -s pgrep "$root/usr/bin/pkill"
 
 # The libraries of curl include that of Kerberos, which the program loads when it needs it.
 # Debian has /lib and /lib64 inside /usr, but the program names its loader without /usr.
-ldd "$program" "$root/bin/bash" "${others[@]/#/$root/usr/bin/}" |
+# The loader may prefer the runtime of a newer GCC, which is of no package.
+LD_LIBRARY_PATH=/lib/$(uname -m)-linux-gnu ldd "$program" "$root/bin/bash" "${others[@]/#/$root/usr/bin/}" |
   sed -n 's/.*=> \(\/[^ ]*\).*/\1/p; s/^[[:space:]]*\(\/[^ ]*ld-linux[^ ]*\).*/\1/p' | sort -u |
   while read -r library; do install -D "$(realpath "$library")" "$root$library"; done
 
@@ -41,7 +42,8 @@ mkdir -p "$root/usr/share/doc"
 cp -r /usr/share/common-licenses "$root/usr/share/"
 find "$root" -type f -name '*.so*' -printf '%P\n' | while read -r library; do
   file=$(realpath "/$library")
-  grep -lxF -e "$file" -e "${file#/usr}" /var/lib/dpkg/info/*.list # dpkg-query -S with patterns takes seconds
+  # dpkg-query -S with patterns takes seconds.
+  grep -lxF -e "$file" -e "${file#/usr}" -e "/usr/$library" /var/lib/dpkg/info/*.list
 done | xargs basename -s .list | sort -u |
   xargs dpkg-query -W -f '${Package} ${Version}\n' bash busybox-static ca-certificates curl iproute2 openssl procps |
   sort >"$root/usr/share/doc/packages.txt"

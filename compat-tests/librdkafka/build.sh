@@ -24,7 +24,9 @@ rm -rf librdkafka
 step "unpacking" tar xzf "$tarball" --strip-components=3 --one-top-level=librdkafka package/deps/librdkafka
 cd librdkafka
 ln -sf ../build.log build.log
-step "configuring" ./configure --enable-ssl --enable-gssapi --enable-zstd --enable-lz4-ext --enable-zlib --enable-curl
+# GCC 15 and later refuse an unused function of RapidJSON 1.1, without which a test would skip itself.
+step "configuring" ./configure --CXXFLAGS=-Wno-template-body --enable-ssl --enable-gssapi --enable-zstd \
+  --enable-lz4-ext --enable-zlib --enable-curl
 step "building the libraries" make -j"$(nproc)" libs
 step "building its tests" make -j"$(nproc)" -C tests build
 cd ..
