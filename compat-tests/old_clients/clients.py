@@ -16,7 +16,7 @@ from harness.broker import ROOT
 
 HERE = Path(__file__).resolve().parent
 HOME = ROOT / "build/old-clients"
-WHEELS = ("kafka-python==1.3.5", "lz4==4.4.5", "python-snappy==0.7.3", "xxhash==4.1.0")
+WHEELS = ("kafka-python==1.3.5", "lz4==4.4.5", "python-snappy==0.7.3", "six==1.17.0", "xxhash==4.1.0")
 # Wheels whose librdkafka is used through its C API, since they are for older versions of Python.
 OLD_WHEELS = ("0.11.4", "1.0.1")
 RECORDS = 20  # of each codec

@@ -6,6 +6,10 @@ import sys
 import types
 from typing import Any
 
+import six
+
+# Its own copy of six uses an import hook that Python no longer has.
+sys.modules.update({"kafka.vendor.six": six, "kafka.vendor.six.moves": six.moves})
 # Two modules for an old API use the name "async", a keyword since Python 3.7. Nothing here needs them.
 for unused in ("simple", "keyed"):
     module: Any = types.ModuleType(f"kafka.producer.{unused}")

@@ -3,7 +3,7 @@ import contextlib
 import hashlib
 import http.client
 import json
-import ssl
+import urllib.request
 
 import pytest
 
@@ -129,9 +129,9 @@ def test_command_takes_confluents_settings_for_tls_and_logins(tmp_path, stack, p
     plain = registry.command()
     registry.command = lambda: [f"https://{word}" if word == registry.address else word for word in plain]
     stack.enter_context(registry)
-    stack.enter_context(pytest.MonkeyPatch.context()).setattr(
-        ssl, "_create_default_https_context",
-        lambda: ssl.create_default_context(cafile=certificates.authority))
+    patch = stack.enter_context(pytest.MonkeyPatch.context())
+    patch.setenv("SSL_CERT_FILE", str(certificates.authority))
+    patch.setattr(urllib.request, "_opener", None)  # may have loaded the authorities
     users = ["ann:one", "cy:three", "alice:secret", "ann:two", "bob:two", ""]
     assert [ask("GET", f"https://{registry.address}{path}", user=one)[0]
             for one in users] == [200, 200, 200, 401, 401, 401]
