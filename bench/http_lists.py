@@ -29,7 +29,7 @@ def probe(url: str, parent: Connection) -> None:
 def read(broker: Broker, url: str, path: str) -> tuple[float, float, float]:
     """Returns the seconds, the broker's peak memory in MiB, and the longest /livez in milliseconds."""
     here, there = multiprocessing.Pipe()
-    prober = multiprocessing.Process(target=probe, args=(url, there), daemon=True)
+    prober = multiprocessing.get_context("fork").Process(target=probe, args=(url, there), daemon=True)
     prober.start()
     there.close()
     here.recv()

@@ -46,7 +46,9 @@ bool has_only_empty_batches(const Payload& records) {
         return false;
       const ByteView bytes = piece.is_file() ? ByteView(buffer) : piece.bytes.view.subspan(at);
       for (std::size_t header = 0; header < size; header += kHeader)
-        if (records::BatchView(bytes.subspan(header, kHeader)).size_in_bytes() != kHeader) return false;
+        if (const auto peek = records::peek_batch(bytes.subspan(header, kHeader));
+            peek.outcome != records::SplitOutcome::kBatch || peek.size != kHeader)
+          return false;
     }
   }
   return true;

@@ -10,8 +10,8 @@ using protocol::ErrorCode;
 
 void report_refusal(const ProduceSource& from, const PlannedWrite& write, const AppendRefusal& refused) {
   const ErrorCode error = refused.error;
-  const bool has_batch =
-      from.version >= records::kFirstProduceWithBatches && write.payload.size() >= records::kBatchHeaderBytes;
+  const bool has_batch = from.version >= records::kFirstProduceWithBatches &&
+                         records::peek_batch(write.payload).outcome == records::SplitOutcome::kBatch;
   const auto& transactional_id = write.answer->request().transactional_id;
   if (error == ErrorCode::kInvalidProducerEpoch && transactional_id && has_batch) {
     if (!write.answer->claim_report()) return;

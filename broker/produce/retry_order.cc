@@ -19,10 +19,9 @@ struct Sequenced {
 
 // Nullopt for other producers. A transaction needs no such care: it aborts if one of its batches fails.
 std::optional<Sequenced> sequenced(const PlannedWrite& write) {
-  if (write.payload.size() < records::kBatchHeaderBytes) return std::nullopt;
+  if (records::peek_batch(write.payload).outcome != records::SplitOutcome::kBatch) return std::nullopt;
   const records::BatchView batch(write.payload);
-  if (batch.magic() != records::kCurrentMagic || batch.producer_id() < 0 || batch.is_transactional())
-    return std::nullopt;
+  if (batch.producer_id() < 0 || batch.is_transactional()) return std::nullopt;
   const std::size_t topic =
       std::hash<std::string>()(write.topic->name) ^ std::hash<Uuid>()(write.topic->topic_id);
   return Sequenced{{batch.producer_id(), batch.producer_epoch(), topic, write.result->index},

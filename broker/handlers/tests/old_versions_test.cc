@@ -90,6 +90,28 @@ TEST_F(OldVersions, FetchSkipsTransactionMarkers) {
   EXPECT_EQ(values_of(fetch_set(1)), Values{"after"});
 }
 
+// Some of these have a multiple of the size of a batch's header.
+TEST_F(OldVersions, SmallMessagesOfAnyTotalSizeAreRead) {
+  for (std::size_t count = 1; count <= records::kBatchHeaderBytes; ++count) {
+    const std::string value(count, 'x');
+    const std::int64_t offset =
+        send_set(message_set(1, {{0, kThen, "k", "a"}, {0, kThen, "k", value}})).base_offset;
+    EXPECT_EQ(values_of(fetch_set(offset)), (Values{"a", value}));
+    EXPECT_EQ(values_of(fetch_set(offset + 1)), Values{value});
+  }
+}
+
+TEST_F(OldVersions, SmallMessagesForAnUnknownTopicAreRefused) {
+  auto request = request_of({message_set(1, {{0, kThen, "k", "a"}, {0, kThen, "k", "b"}})});
+  request.transactional_id.reset();
+  request.topic_data.at(0).name = "unknown";
+  for (const std::int16_t version : {std::int16_t{2}, std::int16_t{12}}) {
+    const auto response = caller.call<ProduceResponse>(request, version);
+    EXPECT_EQ(error_of(response.responses.at(0).partition_responses.at(0).error_code),
+              ErrorCode::kUnknownTopicOrPartition);
+  }
+}
+
 TEST_F(OldVersions, ZstdCannotBeConverted) {
   records::BatchOptions options;
   options.codec = records::Codec::kZstd;

@@ -84,8 +84,9 @@ def figures(tmp_path_factory, options):
     with broker, contextlib.ExitStack() as stack:
         assert calls.create(broker.address, "other", [1]) == 0
         handshake = handshake_seconds(ports["SASL_SSL"])
-        ends, times = multiprocessing.Event(), multiprocessing.Queue()
-        other = multiprocessing.Process(target=measure, args=(broker.address, ends, times))
+        forks = multiprocessing.get_context("fork")  # A new process could not import this test.
+        ends, times = forks.Event(), forks.Queue()
+        other = forks.Process(target=measure, args=(broker.address, ends, times))
         other.start()
         stack.callback(other.join)
         stack.callback(other.kill)
