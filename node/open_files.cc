@@ -13,6 +13,7 @@ namespace {
 constexpr std::int64_t kMaxLogs = 8000;
 constexpr std::int64_t kResponsesEnough = 512;  // from here on, their share grows more slowly
 constexpr std::int64_t kHttpEnough = 2500;
+constexpr std::int64_t kPlenty = 24'000;  // from here on, the connections can spare the share of HTTP
 constexpr std::int64_t kMaxRest = 1000;
 constexpr rlim_t kTableSize = 16'384;
 
@@ -34,15 +35,16 @@ void raise_open_files_limit() {
 
 OpenFilesShares share_open_files(std::int64_t limit) {
   if (limit <= 0) limit = std::numeric_limits<std::int64_t>::max();
-  const std::int64_t http = std::min(limit / 8, kHttpEnough);
-  limit -= http;
   const std::int64_t responses = std::max(limit / 32, std::min(limit / 8, kResponsesEnough));
-  const std::int64_t logs = std::clamp<std::int64_t>(limit / 2 - responses, 1, kMaxLogs);
+  const std::int64_t http = std::min(limit / 8, kHttpEnough);
+  // A log opens its files again when it needs them, but a refused client fails.
+  const std::int64_t logs = std::max<std::int64_t>(
+      1, std::min(limit / 2 - responses, kMaxLogs) - std::clamp<std::int64_t>(kPlenty - limit, 0, http));
   const std::int64_t rest = std::min(limit / 8, kMaxRest);
   return {.logs = static_cast<std::size_t>(logs),
           .responses = static_cast<std::size_t>(responses),
           .http = static_cast<std::size_t>(http),
-          .connections = std::max<std::int64_t>(1, limit - logs - responses - rest)};
+          .connections = std::max<std::int64_t>(1, limit - logs - responses - http - rest)};
 }
 
 }  // namespace barnabas::node

@@ -6,14 +6,14 @@ namespace barnabas::node {
 namespace {
 
 TEST(OpenFiles, LogsAndResponsesGetHalfOfALowLimit) {
-  EXPECT_EQ(share_open_files(1024).logs, 336u);
-  EXPECT_EQ(share_open_files(1024).responses, 112u);
+  EXPECT_EQ(share_open_files(1024).logs, 256u);
   EXPECT_EQ(share_open_files(1024).http, 128u);
-  EXPECT_EQ(share_open_files(1024).connections, 336);
+  EXPECT_EQ(share_open_files(1024).responses, 128u);
+  EXPECT_EQ(share_open_files(1024).connections, 384);
   EXPECT_EQ(share_open_files(1'000'000).logs, 8000u);
-  EXPECT_EQ(share_open_files(1'000'000).responses, 31'171u);
-  EXPECT_EQ(share_open_files(1'000'000).connections, 957'329);
-  EXPECT_GT(share_open_files(20'000).connections, 7'500);
+  EXPECT_EQ(share_open_files(1'000'000).responses, 31'250u);
+  EXPECT_EQ(share_open_files(1'000'000).connections, 957'250);
+  EXPECT_GT(share_open_files(20'000).connections, 10'000);
   EXPECT_GT(share_open_files(0).connections, 1'000'000'000);
 }
 
