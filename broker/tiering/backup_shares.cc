@@ -50,9 +50,12 @@ bool BackupShares::add_shares(const storage::KeeperNote& note, const storage::Po
   using Kind = BackupChoice::Kind;
   const std::size_t before = shares_.size();
   storage::StoreResult<storage::Point> newest;
+  const auto image = parts_.shared.metadata.get();
   for (const auto& partition : parts_.partitions.all()) {
     const PartitionById id{partition->topic_id(), partition->name().partition};
     if (shares_.contains(id)) continue;
+    // A partition opens before its metadata shows. The keeper would pass over it, and get no further report.
+    if (const auto topic = image->topic(id.first); !topic || topic->partition(id.second) == nullptr) continue;
     const std::int32_t epoch = partition->leader_epoch();
     const Kind kind = choice.kind_of(partition->name().topic);
     if ((kind != Kind::kRecords && kind != Kind::kCommits) ||

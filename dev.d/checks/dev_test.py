@@ -121,6 +121,7 @@ class Dev(unittest.TestCase):
         for name in ["apt-get", "cmake", "ninja"]:
             self.tool(name, f"echo {name} $* >>calls")
         for summary, code, line in [("100% tests passed, 0 tests failed out of 3", 0, "3 passed, 0 failed"),
+                                    ("100% tests passed out of 3", 0, "3 passed, 0 failed"),
                                     ("67% tests passed, 1 tests failed out of 3", 1, "2 passed, 1 failed"),
                                     ("No tests were found!!!", 1, "No tests were found!!!")]:
             with self.subTest(summary):

@@ -89,10 +89,10 @@ void Transactor::initialize() {
     safe_until_ = kNever;
   }
   request.transaction_timeout_ms = timeout_ms_;
-  const Time asked_at = scheduler().now();
+  first_asked_at_ = std::min(first_asked_at_, scheduler().now());
   const auto given = tell_coordinator<protocol::InitProducerIdResponse>(request, 4);
   adopt(given.producer_id, given.producer_epoch);
-  changed_at_ = asked_at;
+  changed_at_ = std::exchange(first_asked_at_, kNever);
   safe_until_ = kNever;
 }
 

@@ -38,8 +38,9 @@ class Transactor : public Workload {
   std::int64_t id_ = -1;
   std::int16_t epoch_ = -1;
   std::int32_t timeout_ms_ = 0;
-  Time safe_until_{};  // 0 during InitProducerId without an epoch
-  Time changed_at_{};  // The coordinator has changed the state of the id since then.
+  Time safe_until_{};             // 0 during InitProducerId without an epoch
+  Time changed_at_{};             // The coordinator has changed the state of the id since then.
+  Time first_asked_at_ = kNever;  // A repeated InitProducerId gets the state of the first one.
   bool may_fence_itself_ = false;
   bool is_open_ = false, is_spoiled_ = true;
   std::map<Partition, Stream> streams_;
