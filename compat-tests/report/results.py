@@ -67,7 +67,7 @@ subscription exists.
 # The files that download the programs, and where they name the version.
 VERSIONS = {"librdkafka": ("compat-tests/librdkafka/build.sh", r"librdkafka ([\d.]+\d)"),
             "kafka": ("compat-tests/kafka-peer/pom.xml", r"<kafka.version>([^<]+)<"),
-            "python": ("dev.d/verbs/compat", r"confluent-kafka==([\d.]+)"),
+            "python": ("dev.d/lib.sh", r"confluent-kafka==([\d.]+)"),
             "go": ("compat-tests/migration/go/go.mod", r"twmb/franz-go v([\d.]+)")}
 
 
