@@ -70,7 +70,7 @@ void Host::run_server() {
   for (phase_ = Phase::kServing; phase_ == Phase::kServing;
        scheduler().wait(this, scheduler().now() + 50ms)) {
     trouble_ = server.trouble();
-    if (trouble_.empty()) whole_since_ = std::min(whole_since_, scheduler().now());
+    if (trouble_.empty() && !has_offline_directory_) whole_since_ = std::min(whole_since_, scheduler().now());
     observer_(server);
     if ((is_removed_ = server.is_removed())) phase_ = Phase::kStopping;
   }

@@ -165,7 +165,7 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
   std::optional<MemberReply> check_epoch() const {
     if (command_.classic) return std::nullopt;
     return groups::check_epoch(kGroupType, *before_, command_.member_epoch, [&] {
-      return !command_.owned || is_within(*command_.owned, before_->assigned);
+      return !command_.owned || is_within(*command_.owned, before_->assigned, before_->pending_revocation);
     });
   }
 

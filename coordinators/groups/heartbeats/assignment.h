@@ -61,14 +61,16 @@ bool intersect(const Some& some, const Others& others) {
   });
 }
 
-// Whether all partitions or tasks of `some` are in `others`.
+// Whether each partition or task of `some` is assigned, or has still to be revoked.
 template <class Some, class Others>
-bool is_within(const Some& some, const Others& others) {
+bool is_within(const Some& some, const Others& assigned, const Others& to_revoke) {
   return std::all_of(some.begin(), some.end(), [&](const auto& entry) {
-    const auto found = others.find(entry.first);
-    return found != others.end() &&
-           std::all_of(entry.second.begin(), entry.second.end(),
-                       [&](std::int32_t number) { return found->second.contains(number); });
+    const auto has = [&entry](const Others& others, std::int32_t number) {
+      const auto found = others.find(entry.first);
+      return found != others.end() && found->second.contains(number);
+    };
+    return std::all_of(entry.second.begin(), entry.second.end(),
+                       [&](std::int32_t number) { return has(assigned, number) || has(to_revoke, number); });
   });
 }
 

@@ -143,10 +143,10 @@ class Heartbeat : public GroupHeartbeat<Protocol, HeartbeatCommand, Record> {
 
   // Whether all tasks that the member reports are assigned to it.
   bool owns_nothing_else() const {
-    const AssignedTasks& assigned = before_->assigned;
-    return (!command_.active || is_within(*command_.active, assigned.active)) &&
-           (!command_.standby || is_within(*command_.standby, assigned.standby)) &&
-           (!command_.warmup || is_within(*command_.warmup, assigned.warmup));
+    const AssignedTasks &assigned = before_->assigned, &to_revoke = before_->pending_revocation;
+    return (!command_.active || is_within(*command_.active, assigned.active, to_revoke.active)) &&
+           (!command_.standby || is_within(*command_.standby, assigned.standby, to_revoke.standby)) &&
+           (!command_.warmup || is_within(*command_.warmup, assigned.warmup, to_revoke.warmup));
   }
 
   void take_changes() {

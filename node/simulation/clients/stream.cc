@@ -78,7 +78,7 @@ void Stream::settle(const Batch& batch, const protocol::ProduceResponse& respons
     if (history_.damaged[partition_.to_string()].empty()) violate("producers_are_served", refusal.text);
     history_.refusals.push_back(refusal);
   }
-  if (code == ErrorCode::kRequestTimedOut && history_.calm_since < batch.sent_at &&
+  if (code == ErrorCode::kRequestTimedOut && !may_have_expired && history_.calm_since < batch.sent_at &&
       !history_.troubled.contains(node) && first.placed_by == node &&
       first.placed_at < batch.sent_at + kWaitMs * 1ms - 300ms && first.placed_at > batch.sent_at)
     violate("producers_are_served", text + " times out, although that node has long shown it");

@@ -116,6 +116,22 @@ TEST(StreamsGroupHeartbeat, WrongEpochsAreFenced) {
   EXPECT_EQ(harness.heartbeat(late).error, ErrorCode::kFencedMemberEpoch);
 }
 
+TEST(StreamsGroupHeartbeat, AMemberThatHasMissedAnAnswerMayOwnWhatItMustRevoke) {
+  Harness harness;
+  TestMember member(harness, joining("m"));
+  member.beat();
+  harness.heartbeat(joining("n"));
+  member.beat();
+  for (const char* id : {"o", "p"}) harness.heartbeat(joining(id));
+  HeartbeatCommand revoked = staying("m", member.epoch());
+  revoked.active = numbers_of(harness.member("m").assigned.active);
+  revoked.standby = revoked.warmup = TaskSet();
+  ASSERT_GT(harness.heartbeat(revoked).member_epoch, revoked.member_epoch);
+  ASSERT_TRUE(harness.member("m").must_revoke());
+  EXPECT_EQ(harness.heartbeat(revoked).error, ErrorCode::kNone);
+  EXPECT_TRUE(harness.member("m").must_revoke());
+}
+
 TEST(StreamsGroupHeartbeat, AMemberIsRemovedAlthoughTheLogRefusesItsLeaving) {
   Harness harness;
   harness.heartbeat(joining("m"));
