@@ -9,9 +9,9 @@ from pathlib import Path
 
 from harness.broker import PROGRAM, Broker, Kafka, Proxy, Settings, free_ports, write_properties
 from harness.nodes import CLUSTER_ID, REPLICATED, join, new_nodes, start_all
-from harness.secured import USERS, Security
 from harness.waiting import wait
 from harness.wire import Connection, User
+lazy from harness.secured import USERS, Security
 
 TOKEN = "test-token"  # of the HTTP endpoints
 TOPOLOGY_PLUGIN = {"group.streams.topology.description.plugin.class":
