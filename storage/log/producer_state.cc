@@ -254,12 +254,10 @@ StorageResult<void> ProducerState::check(const records::BatchView& batch, std::i
                                          const ProducerCheck& how, ProducerChanges& changes) const {
   if (!batch.has_producer_id()) return {};
   ProducerChanges::Update& update = update_of(batch.producer_id(), changes);
-  // With transaction.version 2, a marker has the epoch of the next transaction. It must not invalidate the
-  // verification of that transaction's first write.
-  const auto* next =
-      batch.is_control() && how.transaction_version >= 2 ? verification(batch.producer_id()) : nullptr;
-  update.transactional |=
-      batch.is_transactional() && (next == nullptr || next->epoch != batch.producer_epoch());
+  if (batch.is_control() && how.transaction_version >= 2)
+    update.begins_epoch = true;
+  else
+    update.transactional |= batch.is_transactional();
   if (batch.is_control()) return check_marker(update.updated, batch, base_offset, how, changes);
   return check_data(update, batch, base_offset, how, verification(batch.producer_id()), changes);
 }
@@ -273,8 +271,12 @@ void ProducerState::apply(const ProducerChanges& changes) {
     entry.coordinator_epoch = update.updated.coordinator_epoch;
     entry.last_timestamp = update.updated.last_timestamp;
     entry.transaction_first_offset = update.updated.transaction_first_offset;
-    // The transaction is now open or over, which invalidates earlier verifications.
-    if (update.transactional && !verifications_.empty()) verifications_.erase(entry.producer_id);
+    // The transaction is now open or over, which invalidates earlier verifications. That of the next
+    // transaction stays. It may have begun since check(), while the marker was written.
+    if (const ProducerVerification* pending = verification(entry.producer_id);
+        pending != nullptr &&
+        (update.transactional || (update.begins_epoch && pending->epoch != entry.epoch)))
+      verifications_.erase(entry.producer_id);
   }
   for (const auto& opened : changes.opened) ongoing_[opened.first_offset] = opened.producer_id;
 }

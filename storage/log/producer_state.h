@@ -117,6 +117,8 @@ struct ProducerChanges {
     ProducerEntry before;   // before the append; epoch -1 if unknown
     ProducerEntry updated;  // with only the batches of this append
     bool transactional = false;
+    bool begins_epoch =
+        false;  // a marker of transaction.version 2, which has the epoch of the next transaction
   };
   struct Opened {
     std::int64_t producer_id;

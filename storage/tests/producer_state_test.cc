@@ -119,6 +119,19 @@ TEST_F(Producers, OnlyTheMarkerOfItsOwnTransactionInvalidatesAGuardOfVersionTwo)
   }
 }
 
+TEST_F(Producers, TheNextTransactionMayBeVerifiedWhileAMarkerIsWritten) {
+  ASSERT_TRUE(write(data_batch(1, 0, 0, 1, true)));
+  const Buffer marker = marker_batch(1, 1, false);
+  ProducerChanges changes;
+  ASSERT_TRUE(state.check(records::BatchView(ByteView(marker)), next++, from(AppendOrigin::kCoordinator, 2),
+                          changes));
+  ProducerCheck first;
+  first.guard = state.begin_verification(
+      {.producer_id = 1, .producer_epoch = 1, .sequence = 0, .supports_epoch_bump = true}, 0);
+  state.apply(changes);
+  EXPECT_TRUE(write(data_batch(1, 1, 0, 1, true), first));
+}
+
 TEST_F(Producers, NewerEpochIsVerifiedAnewAndOldVerificationsExpire) {
   ASSERT_TRUE(write(data_batch(1, 3, 0, 1, true)));
   EXPECT_EQ(state.begin_verification({.producer_id = 1, .producer_epoch = 3}, 100), kNoGuard);
