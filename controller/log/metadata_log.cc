@@ -368,8 +368,6 @@ MetadataResult<void> MetadataLog::truncate(std::int64_t offset) {
 }
 
 MetadataResult<void> MetadataLog::restart(const SnapshotId& id, ByteView content) {
-  if (has_stray_segments_)
-    return error_of(ErrorKind::kIo, "old segments of the metadata log could not be deleted");
   if (auto done = write_snapshot(id, content); !done) return done;
   if (auto moved = log_->truncate_fully_and_start_at(id.end_offset); !moved)
     return failed("metadata log", moved.error());
@@ -481,7 +479,7 @@ MetadataResult<bool> MetadataLog::is_expired(const SnapshotId& oldest, std::int6
 }
 
 MetadataResult<void> MetadataLog::clean(std::int64_t now_ms) {
-  while (snapshots_.size() > 1 && !has_stray_segments_) {
+  while (snapshots_.size() > 1) {
     const SnapshotId oldest = snapshots_.front();
     const auto expired = is_expired(oldest, now_ms);
     if (!expired) return unexpected(expired.error());
@@ -489,9 +487,8 @@ MetadataResult<void> MetadataLog::clean(std::int64_t now_ms) {
     // The log start moves first: a crash in between leaves an unneeded snapshot, but no gap.
     const std::int64_t start = snapshots_[1].end_offset;
     if (auto moved = log_->delete_records_before(start); !moved) return failed("metadata log", moved.error());
-    const auto removed = storage::enforce_retention(*log_);
-    has_stray_segments_ = !removed;
-    if (!removed) return failed("metadata log", removed.error());
+    if (auto removed = storage::enforce_retention(*log_); !removed)
+      return failed("metadata log", removed.error());
     if (auto gone = remove_snapshot(oldest); !gone) return gone;
   }
   return {};

@@ -128,9 +128,6 @@ class MetadataLog {
   bool is_trial_ = false;  // log_ is that copy
   std::shared_ptr<storage::Log> log_;
   std::vector<SnapshotId> snapshots_;  // ascending
-  // A deletion has failed, and may have left files that log_ has forgotten. No later segment is deleted until
-  // the next start, whose recovery would end the log at the gap.
-  bool has_stray_segments_ = false;
   std::optional<MetadataLoss> loss_;
   mutable std::optional<std::pair<SnapshotId, SnapshotContent>> read_at_start_;  // until load_snapshot()
 };

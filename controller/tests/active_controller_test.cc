@@ -66,6 +66,31 @@ TEST_F(CleanedMetadataLog, KeepsItsEpochWhenTruncatedToItsSnapshot) {
   EXPECT_EQ((*log)->end().epoch, 1);
 }
 
+TEST(ActiveControllerTest, CleaningContinuesAfterAShortage) {
+  for (const int code : {ENOSPC, EMFILE})
+    for (std::uint64_t step = 1; step <= 40; ++step) {
+      SimulatedFileSystem files;
+      Node node(files);
+      node.config.retention_bytes = 0;
+      node.config.segment_bytes = 1'000;
+      ASSERT_TRUE(node.format());
+      ASSERT_TRUE(node.start());
+      node.join();
+      for (int topic = 1; topic <= 10; ++topic) ASSERT_TRUE(node.create_topic(concat("topic-", topic)).ok());
+      ASSERT_TRUE(node.active->write_snapshot());
+      for (int topic = 11; topic <= 20; ++topic) ASSERT_TRUE(node.create_topic(concat("topic-", topic)).ok());
+      const std::uint64_t failing = files.operations() + step;
+      files.fail_at(failing, code);
+      const auto failed = node.active->write_snapshot();
+      if (files.operations() < failing) break;
+      if (!failed && failed.error().kind == ErrorKind::kIo) continue;  // a failed sync ends the node
+      ASSERT_TRUE(node.create_topic("last").ok()) << "step " << step;
+      ASSERT_TRUE(node.active->write_snapshot()) << "step " << step;
+      const auto is_segment = [](const std::string& path) { return path.ends_with(".log"); };
+      EXPECT_LE(std::ranges::count_if(files.paths(), is_segment), 2) << "step " << step;
+    }
+}
+
 TEST(ActiveControllerTest, AnyFailedStepOfACleaningLosesNothing) {
   for (std::uint64_t step = 1; step <= 40; ++step) {
     SimulatedFileSystem files;

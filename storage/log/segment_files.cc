@@ -1,6 +1,7 @@
 #include "storage/log/segment_files.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/strings/text.h"
 
@@ -141,15 +142,24 @@ IoResult<std::vector<std::string>> SegmentFiles::mark_deleted() {
     }
   }
   auto renamed = rename(suffix);
+  if (!renamed && renamed.error().is_no_space()) {  // A new name can need space.
+    for (const std::string_view present : {std::exchange(suffix_, suffix), suffix})
+      if (auto done = remove_with(present); !done) return std::unexpected(done.error());
+    renamed.emplace();
+  }
   if (renamed) deleted_.store(true, std::memory_order_release);
   return renamed;
 }
 
 IoResult<void> SegmentFiles::remove() {
   const MutexLock lock(mutex());
+  return remove_with(suffix_);
+}
+
+IoResult<void> SegmentFiles::remove_with(std::string_view suffix) {
   if (system_.is_shared(*directory_)) std::ranges::for_each(open_, &CachedFile::close);
   for (const auto extension : kExtensions) {
-    auto done = system_.remove_file(path_with(extension, suffix_));
+    auto done = system_.remove_file(path_with(extension, suffix));
     if (!done && !done.error().is_not_found()) return done;
   }
   deleted_.store(true, std::memory_order_release);

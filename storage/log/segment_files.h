@@ -66,7 +66,7 @@ class SegmentFiles {
 
   // Replaces the suffix of all files with `suffix`, the .log file first. Returns their new paths.
   IoResult<std::vector<std::string>> change_suffix(std::string_view suffix);
-  // Renames all files to end with ".deleted". Returns their new paths.
+  // Renames all files to end with ".deleted". Returns their new paths. On a full disk, it may remove them.
   IoResult<std::vector<std::string>> mark_deleted();
   IoResult<void> remove();
   bool are_deleted() const { return deleted_.load(std::memory_order_acquire); }
@@ -77,6 +77,7 @@ class SegmentFiles {
 
   std::string path_with(std::string_view extension, std::string_view suffix) const REQUIRES(segment_mutex);
   IoResult<std::vector<std::string>> rename(std::string_view suffix) REQUIRES(segment_mutex);
+  IoResult<void> remove_with(std::string_view suffix) REQUIRES(segment_mutex);
 
   FileSystem& system_;
   const std::int64_t base_offset_;

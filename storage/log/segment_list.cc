@@ -69,11 +69,7 @@ std::optional<std::int64_t> SegmentList::take_lowest_truncation() {
 StorageResult<void> SegmentList::remove(std::span<const SegmentPtr> removed, const LogConfig& config) {
   if (removed.empty()) return {};
   const std::int64_t due = folder_.environment().clock.monotonic_ms() + config.file_delete_delay_ms;
-  // Files that stay beyond the new end would return at the next start, with records that were cut off.
   const bool truncates_end = removed.back() == for_writer().back();
-  const auto failure = [&](const IoError& error) {
-    return truncates_end ? folder_.fatal_failure(error) : folder_.io_failure(error);
-  };
   {
     const MutexLock state(locks_.state());
     std::erase_if(segments_, [&](const SegmentPtr& segment) {
@@ -85,12 +81,13 @@ StorageResult<void> SegmentList::remove(std::span<const SegmentPtr> removed, con
   for (std::size_t i = 0; i < removed.size(); ++i) {
     const SegmentPtr& segment = removed[truncates_end ? removed.size() - 1 - i : i];
     auto renamed = segment->files().mark_deleted();
-    if (!renamed) return failure(renamed.error());
+    // A file that stays would return at the next start, with records that were cut off or before a gap.
+    if (!renamed) return folder_.fatal_failure(renamed.error());
     const std::string snapshot = snapshot_path(folder_.directory(), segment->base_offset());
-    if (auto done = folder_.files().rename(snapshot, snapshot + ".deleted"); done)
-      renamed->push_back(snapshot + ".deleted");
-    else if (!done.error().is_not_found())
-      return failure(done.error());
+    auto done = folder_.files().rename(snapshot, snapshot + ".deleted");
+    if (done) renamed->push_back(snapshot + ".deleted");
+    if (!done && done.error().is_no_space()) done = folder_.files().remove_file(snapshot);
+    if (!done && !done.error().is_not_found()) return folder_.fatal_failure(done.error());
     for (std::string& path : *renamed) folder_.environment().deletions.add_file(std::move(path), due);
     segment->files().close();
   }

@@ -183,11 +183,20 @@ TEST_F(LogCut, TruncationDropsRecordsEpochsAndProducers) {
 
 TEST_F(LogCut, ATruncationThatLeavesOldSegmentsAcceptsNoMoreRecords) {
   fill(3);
-  files.fail_at(files.operations() + 1, ENOSPC);
+  files.fail_at(files.operations() + 1, EIO);
   EXPECT_FALSE(log->truncate_to(2));
   EXPECT_TRUE(files.content("/data/topic-0/00000000000000000004.log"));
   EXPECT_TRUE(log->is_offline());
   EXPECT_FALSE(append(*log, make_batch({})));
+}
+
+TEST_F(LogCut, ATruncationNeedsNoSpaceForNewNames) {
+  fill(3);
+  files.fail_at(files.operations() + 1, ENOSPC);
+  ASSERT_TRUE(log->truncate_to(2));
+  for (const char* name : {"00000000000000000004.log", "00000000000000000008.log"})
+    EXPECT_FALSE(files.content(concat("/data/topic-0/", name)));
+  EXPECT_TRUE(append(*log, make_batch({})));
 }
 
 TEST_F(LogCut, RetentionBySizeDeletesNothingTwiceAfterAFullDisk) {
@@ -196,7 +205,8 @@ TEST_F(LogCut, RetentionBySizeDeletesNothingTwiceAfterAFullDisk) {
   harness.config->retention_bytes = half;
   ASSERT_TRUE(log->delete_records_before(8) && log->inventory().store());
   files.fail_at(files.operations() + 1, ENOSPC);
-  EXPECT_FALSE(enforce_retention(*log));
+  EXPECT_EQ(enforce_retention(*log).value(), 2u);
+  EXPECT_FALSE(files.content("/data/topic-0/00000000000000000000.log"));
   EXPECT_FALSE(log->is_offline());
   EXPECT_EQ(enforce_retention(*log).value(), 0u);
   EXPECT_EQ(log->size_bytes(), half);
