@@ -31,6 +31,7 @@ struct LeaderlessLog {
   std::int64_t damage_from = 0;
   std::int64_t damage_to = 0;
   std::int64_t end_after_cut = 0;
+  std::int64_t start_offset = -1;  // -1: the broker does not report it
   bool operator==(const LeaderlessLog&) const = default;
 };
 

@@ -277,6 +277,7 @@ void RemoteMembership::beat() {
       told.damage_start_offset = log.damage_from;
       told.damage_end_offset = log.damage_to;
       told.end_offset_after_cut = log.end_after_cut;
+      told.start_offset = log.start_offset;
     }
   }
   environment_.controller.ask<protocol::BrokerHeartbeatResponse>(

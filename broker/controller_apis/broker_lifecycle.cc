@@ -107,7 +107,7 @@ void handle_broker_heartbeat(const dispatch::RequestContext& context, const Node
   for (const auto& log : request.leaderless_logs)
     beat.replicas.leaderless.push_back({log.topic_id, log.partition_index, log.leader_epoch, log.last_epoch,
                                         log.last_epoch_start_offset, log.end_offset, log.damage_start_offset,
-                                        log.damage_end_offset, log.end_offset_after_cut});
+                                        log.damage_end_offset, log.end_offset_after_cut, log.start_offset});
   if (request.survey_id >= 0) beat.replicas.usage = disk_usage_in(request);
   service.controller.heartbeat(
       std::move(beat),

@@ -471,6 +471,7 @@ std::optional<controller::LeaderlessLog> Partition::leaderless_log() const {
       epochs.empty() ? storage::EpochEntry{-1, std::min(end, log_->log_start_offset())} : epochs.back();
   controller::LeaderlessLog log{topic_id_,  name_.partition,   now.leader_epoch,
                                 last.epoch, last.start_offset, end};
+  log.start_offset = log_->log_start_offset();
   if (!damage) return log;
   log.damage_from = damage->from;
   log.damage_to = damage->to;

@@ -1,6 +1,7 @@
 #include "controller/managers/log_elections.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "common/logging.h"
 #include "controller/managers/partition_change.h"
@@ -75,8 +76,12 @@ std::optional<std::int32_t> LogElections::most_recent(const MetadataImage& image
                      leader.log.damage_to - leader.log.damage_from);
   };
   const auto is_keeper = [&](const Reported& one) { return std::ranges::count(keepers, one.broker) > 0; };
-  // Of equal logs, one that was not in sync may have missed a deletion.
+  // Of equal logs, one that was not in sync may have missed a deletion. So may one on a restored disk, which
+  // only its start shows.
   std::ranges::stable_partition(logs, is_keeper);
+  const auto start_of = [](const Reported& one) { return one.log.start_offset; };
+  if (std::ranges::min(logs | std::views::transform(start_of)) >= 0)
+    std::ranges::stable_sort(logs, std::greater(), start_of);
   std::ranges::stable_sort(logs, {}, loss_of);
   std::ranges::stable_sort(logs, is_ahead, &Reported::log);
   const auto keeper = std::ranges::find_if(logs, is_keeper);

@@ -67,10 +67,9 @@ class LostDisk : public ::testing::Test {
     if (are_kafka || !image->topic("t")) return;
     for (const std::int32_t broker : Brokers(partition().replicas)) {
       const auto [last_epoch, start, end] = logs[broker];
-      if (image->broker_active(broker))
-        apply(elections->report(*image, broker,
-                                {{testing::kTopicId, 0, partition().leader_epoch, last_epoch, start, end}},
-                                now_ms));
+      LeaderlessLog log{testing::kTopicId, 0, partition().leader_epoch, last_epoch, start, end};
+      if (starts.contains(broker)) log.start_offset = starts[broker];
+      if (image->broker_active(broker)) apply(elections->report(*image, broker, {log}, now_ms));
     }
   }
   void wait_long() {
@@ -94,6 +93,7 @@ class LostDisk : public ::testing::Test {
   bool are_kafka = false;  // the brokers report nothing
   std::int16_t min_in_sync = 1;
   std::map<std::int32_t, std::array<std::int32_t, 3>> logs;  // last epoch, its start, log end
+  std::map<std::int32_t, std::int64_t> starts;               // of the logs, if their brokers report them
   std::optional<LogElections> elections;
   std::int64_t now_ms = 0;
   const std::unique_ptr<Random> random = seeded_random(1);
@@ -133,6 +133,20 @@ TEST_F(LostDisk, OfEqualLogsOneThatWasInSyncLeads) {
   }
   for (const std::int32_t broker : {1, 2, 3}) restart(broker);
   EXPECT_EQ(partition().leader, 2) << "broker 1 may have missed a deletion";
+}
+
+TEST_F(LostDisk, OfEqualLogsOneWithAllDeletionsLeads) {
+  for (const bool all_report : {true, false}) {
+    begin(3, 2);
+    starts = {{1, 1}, {3, 3}};
+    if (all_report) starts[2] = 1;
+    for (const std::int32_t broker : {1, 2, 3}) {
+      logs[broker] = {0, 0, 10};
+      crash(broker);
+    }
+    for (const std::int32_t broker : {1, 2, 3}) restart(broker);
+    EXPECT_EQ(partition().leader, all_report ? 3 : 2);
+  }
 }
 
 TEST_F(LostDisk, ThePartitionWaitsForItsLastLeader) {
