@@ -341,11 +341,13 @@ ApiError QuorumDriver::fail(std::string_view what, const MetadataError& why) {
     check_space_ms_ = clock_.monotonic_ms() + kCheckSpaceMs;
   }
   if (waits_for_space()) return ApiError(ErrorCode::kNotController);
-  state_ = State::kFailed;
-  measurements_.errors.add();
   needs_flush_ = true;  // what memory holds is no longer what the log holds: never to be shown
-  driver_logger.fatal(what, ": ", why,
-                      ". No change of metadata is possible any more; restart when this is solved");
+  // Later failures follow from the first one, and would hide it at the end of the log.
+  if (state_.exchange(State::kFailed) != State::kFailed) {
+    measurements_.errors.add();
+    driver_logger.fatal(what, ": ", why,
+                        ". No change of metadata is possible any more; restart when this is solved");
+  }
   if (why.kind == ErrorKind::kIo && config_.on_disk_failure) config_.on_disk_failure(why.message);
   return {ErrorCode::kKafkaStorageError, "The metadata log cannot be written."};
 }
