@@ -97,9 +97,10 @@ void TransactionVerifier::answered(std::shared_ptr<Pending> pending,
   bool completing = false;
   ASSERT(results.size() == pending->asked.size());
   for (std::size_t i = 0; i < results.size(); ++i) {
-    // As a follower, the log may have been truncated and lost the guard. The append would then end the
-    // producer, and a refusal would make the client's next batch fail.
-    if (pending->writes[pending->asked[i]].partition->leader_epoch() != pending->leader_epochs[i])
+    // As a follower, the log may have been truncated and lost the guard. A replica that has left and returned
+    // has a new log. The append would then end the producer, and a refusal would make its next batch fail.
+    const Partition& partition = *pending->writes[pending->asked[i]].partition;
+    if (partition.leader_epoch() != pending->leader_epochs[i] || partition.is_retired())
       return ask(std::move(pending));
     const ErrorCode error = results[i].second;
     completing |= error == ErrorCode::kConcurrentTransactions;

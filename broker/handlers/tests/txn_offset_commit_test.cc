@@ -199,6 +199,18 @@ TEST_F(TxnOffsetCommit, FailsIfAMarkerIsWrittenDuringVerification) {
   EXPECT_EQ(commit_error_of(fetched(true).error_code), ErrorCode::kNone);
 }
 
+TEST_F(TxnOffsetCommit, IsNotConfirmedForAReplicaThatHasLeft) {
+  gate.hold = true;
+  const std::int32_t number = groups->partition_for("g");
+  const auto partition = *world.partitions->find(kGroupMetadataTopic, number);
+  ErrorCode verdict = ErrorCode::kNone;
+  verifier.verify({.transactional_id = "t", .producer_id = 1, .producer_epoch = 0}, {{partition, 0}},
+                  [&](const auto& verdicts) { verdict = verdicts.at(0).error; });
+  partition->retire();
+  gate.answer(ErrorCode::kNone);
+  EXPECT_EQ(verdict, ErrorCode::kNotLeaderOrFollower);
+}
+
 TEST_F(TxnOffsetCommit, IsVerifiedAgainIfTheLeaderEpochHasChangedMeanwhile) {
   gate.hold = true;
   const auto parked = caller.send(request_of(5), kAdding);
