@@ -10,6 +10,7 @@ namespace {
 
 // Batches that were in flight when the broker stopped are at the end of the log.
 constexpr std::int64_t kLookBackBytes = 64 << 20;
+constexpr std::size_t kRecallWindowBytes = 256 << 10;
 
 }  // namespace
 
@@ -46,7 +47,8 @@ std::size_t LogProducers::expire() {
       folder_.environment().clock.wall_ms() + folder_.environment().clock.skipped_ms(age_ms), age_ms);
 }
 
-IoResult<void> LogProducers::recall(std::span<const std::shared_ptr<Segment>> segments) {
+IoResult<std::optional<std::int64_t>> LogProducers::recall(
+    std::span<const std::shared_ptr<Segment>> segments) {
   if (folder_.is_closed()) return {};  // the scan would open its files again
   struct Recalled {
     std::int64_t known_from = 0;  // the offset of the first known batch
@@ -81,6 +83,7 @@ IoResult<void> LogProducers::recall(std::span<const std::shared_ptr<Segment>> se
     left += segments.back()->size() - segments.back()->position_before(newest).value_or(0);
   std::size_t first = segments.size();
   while (first > 0 && left > 0) left -= segments[--first]->size();
+  std::optional<std::int64_t> damaged;
   for (std::size_t i = first; i < segments.size(); ++i) {
     const Segment& segment = *segments[i];
     // The first of these segments is read only from the start of the search range.
@@ -88,19 +91,27 @@ IoResult<void> LogProducers::recall(std::span<const std::shared_ptr<Segment>> se
     if (!begin) return std::unexpected(begin.error());
     auto file = segment.file();
     if (!file) return std::unexpected(file.error());
-    BatchScanner scanner(**file, *begin, segment.size(), BatchScanner::Depth::kHeaders);
-    for (;;) {
+    BatchScanner scanner(**file, *begin, segment.size(), BatchScanner::Depth::kWhole, kRecallWindowBytes);
+    for (std::int64_t next = segment.base_offset();;) {
       const auto outcome = scanner.next();
       if (!outcome) return std::unexpected(outcome.error());
-      if (*outcome != ScanOutcome::kBatch || scanner.batch().base_offset() == newest) break;
-      note(scanner.batch());
+      const bool is_batch = *outcome == ScanOutcome::kBatch;
+      if (*outcome == ScanOutcome::kEnd || (is_batch && scanner.batch().base_offset() == newest)) break;
+      if (is_batch && scanner.batch().crc_is_valid()) {
+        note(scanner.batch());
+        next = scanner.batch().next_offset();
+      } else if (!damaged) {
+        damaged = next;
+      }
+      if (!is_batch) break;
     }
   }
   std::unordered_map<std::int64_t, ProducerEntry> earlier;
   for (const auto& [id, one] : recalled) earlier.emplace(id, one.earlier);
   const MutexLock state(locks_.state());
   producers_.complete_windows(earlier);
-  return {};
+  if (damaged) producers_.reopen_windows();
+  return damaged;
 }
 
 std::int64_t LogProducers::end_offset() const {

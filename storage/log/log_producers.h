@@ -28,7 +28,8 @@ class LogProducers {
   // of each producer, but a client that missed the responses when the broker stopped may repeat up to five.
   // The log has the others. They are read when the first batch arrives out of order, or before a compaction,
   // because few restarts need them. The caller keeps truncations away with the swap or the writer lock.
-  IoResult<void> recall(std::span<const std::shared_ptr<Segment>> segments);
+  // Returns the offset of the first damaged bytes that it has met. A later call then searches again.
+  IoResult<std::optional<std::int64_t>> recall(std::span<const std::shared_ptr<Segment>> segments);
   // For a start that has derived the producers from damaged batches. It cannot tell the retry of such a batch
   // from a new one until the repair.
   void set_missed_batches(bool has_missed) REQUIRES(log_writer) { has_missed_batches_ = has_missed; }

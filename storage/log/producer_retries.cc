@@ -113,8 +113,13 @@ StorageResult<bool> repeats_kept_batch(Log& log, const Damage& damage, const rec
       return false;
     }
     if (has_recalled) break;
-    if (auto done = log.producers().recall(log.segment_list().for_writer()); !done)
-      return log.folder().io_failure(done.error());
+    const auto damaged = log.producers().recall(log.segment_list().for_writer());
+    if (!damaged) return log.folder().io_failure(damaged.error());
+    // The batch may lie in damage that no check has found yet.
+    if (*damaged && damage.from >= damage.to && !repeated_by(log, batch)) {
+      log.suspect(**damaged);
+      return awaits_repair(log);
+    }
   }
   if (auto done = forget_lost(log, damage, batch); !done) return std::unexpected(done.error());
   return false;

@@ -60,6 +60,25 @@ TEST_F(LogRecall, RecognizesDuplicatesAfterMuchWasWrittenSinceTheStart) {
   EXPECT_EQ(repeat(*log, 1, 5), 10);
 }
 
+TEST_F(LogRecall, ARetryWaitsWhileDamageMayHideItsBatch) {
+  fill(6);
+  const std::string path = "/data/topic-0/00000000000000000000.log";
+  const Buffer intact = files.content(path).value();
+  const std::size_t tenth = 10 * intact.size() / 14;  // the batch of producer 1 with sequence 5
+  for (const std::size_t at : {records::position::kLength, records::position::kProducerId}) {
+    Buffer bytes = intact;
+    bytes[tenth + at] ^= 0x80;
+    files.put(path, bytes);
+    const auto log = harness.open({.clean = true}).value();
+    for (int attempt = 0; attempt < 2; ++attempt) {
+      const auto refused = append(*log, data_batch(1, 0, 5));
+      ASSERT_FALSE(refused);
+      EXPECT_EQ(refused.error().code, StorageErrorCode::kDamaged);
+    }
+    ASSERT_TRUE(log->close());
+  }
+}
+
 TEST_F(LogRecall, OpensNoFileOfAClosedLog) {
   fill(3);
   const auto log = harness.open({.clean = true}).value();
