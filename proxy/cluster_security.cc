@@ -112,7 +112,6 @@ Result<ClusterSecurity, std::string> read_security(const ClusterSettings& settin
     auto read = Identities::read(settings.upstream_identities);
     if (!read) return unexpected(concat("upstream_identities: ", read.error()));
     identities = std::move(*read);
-    security.identities_use_sasl = identities->any_uses_sasl();
     identities->watch_certificates(use, *security.certificates);
   }
   auto rules = open_rules(settings, identities, clock, scheduler);

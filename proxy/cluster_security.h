@@ -21,7 +21,6 @@ struct ClusterSecurity {
   // Of the connections to the brokers. If clients log in to the brokers themselves, its
   // login is only for the proxy's own requests.
   std::shared_ptr<const security::ClientSecurity> upstream = {};
-  bool identities_use_sasl = false;
   // Without ask_versions. Its `rules` are null if the proxy does not identify clients.
   LoginContext login = {};
   // Follows the file client_security, even if `login` does not need it, and logs changes without effect.

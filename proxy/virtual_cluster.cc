@@ -9,17 +9,6 @@
 namespace barnabas::proxy {
 namespace {
 
-OwnLogin own_login_of(const ClusterSettings& settings, const ClusterSecurity& security) {
-  if (security.upstream && security.upstream->begin_login) return OwnLogin::kPresent;
-  // Brokers refuse a missing certificate with a definite error.
-  const bool has_only_tls =
-      security.upstream && security.upstream->make_transport && !security.identities_use_sasl;
-  return settings.upstream_identities.empty() || has_only_tls ? OwnLogin::kNone : OwnLogin::kMissing;
-}
-
-}  // namespace
-namespace {
-
 constexpr std::chrono::milliseconds kVersionsTimeout(10'000);  // includes connecting
 
 }  // namespace
@@ -39,7 +28,7 @@ VirtualCluster::VirtualCluster(ClusterSettings settings, ClusterSecurity securit
             const MutexLock lock(mutex_);
             return started_ ? upstream_.get() : nullptr;
           },
-          nullptr, settings_.switch_state, own_login_of(settings_, security_))),
+          nullptr, settings_.switch_state)),
       brokers_(
           settings_, *resources.clock, [this](std::uint16_t port) { return open_broker(port); },
           std::move(changed)),

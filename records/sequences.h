@@ -10,8 +10,4 @@ inline std::int32_t sequence_distance(std::int32_t from, std::int32_t to) {
   return static_cast<std::int32_t>((std::int64_t{to} - from) * 2) / 2;
 }
 
-inline std::int32_t sequence_after(std::int32_t first, std::int32_t count) {
-  return static_cast<std::int32_t>((std::int64_t{first} + count) & INT32_MAX);
-}
-
 }  // namespace barnabas::records

@@ -165,10 +165,9 @@ Result<Buffer, CryptError> Encryptor::encrypt(ByteView batches, const std::share
     if (!batch.crc_is_valid()) return damaged("the batch has a wrong checksum");
     const std::size_t start = out.size();
     append_bytes(out, key ? batch.bytes().first(kBatchHeaderBytes) : batch.bytes());
-    sizes_ = {};
     const auto ciphertext = add_records(batch, out);
     if (!ciphertext) return unexpected(ciphertext.error());
-    sizes_.batch = out.size() - start;
+    unpacked_bytes_ = out.size() - start;
     const bool may_shrink = *ciphertext < (out.size() - start) / 10 * 9;
     if (key) finish_batch(out, start, may_shrink ? batch.codec() : records::Codec::kNone);
   }
@@ -185,7 +184,6 @@ Result<std::size_t, CryptError> Encryptor::add_records(const records::BatchView&
     if (record->size_in_bytes > kMaxPlainRecordBytes) break;
     // A tool may have dropped or moved the header.
     if (has_envelope(*record) || (record->value && !master_key_of(*record->value).empty())) break;
-    const std::size_t before = out.size();
     if (key_ && !record->value) {
       append_record(out, *record);
     } else if (key_) {
@@ -202,7 +200,6 @@ Result<std::size_t, CryptError> Encryptor::add_records(const records::BatchView&
       sealed.value = value;
       append_record(out, sealed, kEnvelopeMark);
     }
-    sizes_.largest_record = std::max(sizes_.largest_record, kBatchHeaderBytes + out.size() - before);
   }
   allowance_.count(batch, walk, out.size() - start);
   if (walk.fault() == records::RecordFault::kTooLarge) return too_much_to_encrypt();

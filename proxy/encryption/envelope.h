@@ -22,12 +22,6 @@ namespace barnabas::proxy {
 // The limit for a new record, before its encryption. Stored ones may be larger.
 constexpr std::size_t kMaxPlainRecordBytes = std::size_t{32} << 20;
 
-// Of an encrypted batch without compression.
-struct UnpackedSizes {
-  std::size_t batch = 0;
-  std::size_t largest_record = 0;  // as a batch of its own
-};
-
 // Empty unless the value is encrypted. It needs no header, which a dead letter lacks.
 std::string master_key_of(ByteView value);
 
@@ -41,8 +35,8 @@ class Encryptor {
   // would get ciphertext, and without one its writer could read it back decrypted.
   Result<Buffer, CryptError> encrypt(ByteView batches, const std::shared_ptr<DataKey>& key);
   Allowance& allowance() { return allowance_; }
-  // Of the last batch that was encrypted.
-  UnpackedSizes sizes() const { return sizes_; }
+  // The size that the last encrypted batch has without compression.
+  std::size_t unpacked_bytes() const { return unpacked_bytes_; }
 
  private:
   // Returns the size of the values that it has encrypted.
@@ -52,7 +46,7 @@ class Encryptor {
   std::optional<Cipher> cipher_;
   Buffer head_;  // of a value, up to its nonce
   Allowance allowance_;
-  UnpackedSizes sizes_;
+  std::size_t unpacked_bytes_ = 0;
 };
 
 // Decrypts the batches of one response. Single-threaded.
@@ -69,12 +63,12 @@ class Decryptor {
   // Appends the batch to `out`, without compression if it has changed and is no larger that way. Appends
   // nothing after an error.
   Result<void, CryptError> decrypt(const records::BatchView& batch, Buffer& out);
-  // The record as its producer has sent it. The value is valid until the next call.
-  Result<records::RecordView, CryptError> plain_record(const records::RecordView& stored);
   // Once it is spent, further batches should be left for the next response.
   Allowance& allowance() { return allowance_; }
 
  private:
+  // The record as its producer has sent it. The value is valid until the next call.
+  Result<records::RecordView, CryptError> plain_record(const records::RecordView& stored);
   // Sets key_ for an encrypted value, and returns its box.
   Result<ByteView, CryptError> select_key(ByteView value);
   // Nullopt: it stays encrypted. The view is valid until the next call.

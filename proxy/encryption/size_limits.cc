@@ -1,140 +1,157 @@
 #include "proxy/encryption/size_limits.h"
 
 #include <algorithm>
-#include <atomic>
-#include <cstdlib>
 #include <utility>
-#include <vector>
 
 #include "common/logging.h"
-#include "protocol/messages/describe_configs_request.h"
-#include "protocol/messages/describe_configs_response.h"
-#include "protocol/messages/describe_producers_request.h"
-#include "protocol/messages/describe_producers_response.h"
+#include "common/strings/text.h"
+#include "protocol/messages/incremental_alter_configs_request.h"
+#include "protocol/messages/incremental_alter_configs_response.h"
 
 namespace barnabas::proxy {
 namespace {
 
 const Logger size_limits_logger("proxy.Encryption");
 
+Result<std::vector<client::ConfigEntry>, client::Error> configs_in(
+    const Result<client::FoundConfigs, client::Error>& found, const std::string& topic) {
+  if (!found) return unexpected(found.error());
+  const auto one = found->find({.name = topic});
+  return one != found->end() ? one->second : client::refusal(protocol::ErrorCode::kUnknownServerError);
+}
+
 }  // namespace
 
-struct SizeLimits::Lookup {
-  std::vector<std::string> topics;
-  std::int64_t asked_ms = 0;
-  Result<protocol::DescribeConfigsResponse, client::Error> configs;
-  Result<protocol::DescribeProducersResponse, client::Error> producers;
-  std::atomic<int> missing = 2;  // of these answers
-};
-
-std::optional<bool> SizeLimits::allows_checks(const std::string& topic) const {
-  const MutexLock lock(mutex_);
-  const auto found = limits_.find(topic);
-  if (found != limits_.end() && found->second.shows_producers) return found->second.shows_producers;
-  return is_refused_ ? std::optional(false) : std::nullopt;
+bool SizeLimits::is_too_low(std::string_view setting, std::string_view value) {
+  const auto bytes = parse_number<std::int64_t>(trim(value));
+  return std::ranges::count(kSettings, setting) > 0 && bytes && *bytes >= 0 && *bytes < kMinBytes;
 }
 
-bool SizeLimits::has_create_time(const std::string& topic) const {
-  const MutexLock lock(mutex_);
-  const auto found = limits_.find(topic);
-  return found != limits_.end() && found->second.has_create_time;
+std::string SizeLimits::command_for(std::string_view topic, std::string_view settings) {
+  return concat("kafka-configs --bootstrap-server BROKER --alter --topic ", topic, " --add-config ",
+                settings);
 }
 
-std::optional<std::size_t> SizeLimits::of(const std::string& topic) const {
-  const MutexLock lock(mutex_);
-  const auto found = limits_.find(topic);
-  return found == limits_.end() ? std::nullopt : found->second.bytes;
-}
-
-bool SizeLimits::find(client::Sender& sender, const std::map<std::string, std::size_t>& batches,
-                      FilterContext& context, const Resume& resume) {
-  constexpr std::int64_t kRenewalMs = 5'000;
-  constexpr std::size_t kSmallBytes = 16'384;
-  constexpr std::chrono::seconds kTimeout(2);
-  constexpr std::int8_t kTopicResource = 2;
-  const std::int64_t now_ms = clock_.monotonic_ns() / 1'000'000;
-  protocol::DescribeConfigsRequest request;
-  bool waits = false;
-  for (const auto& [topic, bytes] : batches) {
+bool SizeLimits::waits(client::Sender& sender, const Topics& topics, Done done) {
+  constexpr std::int64_t kRoomLastsMs = 10'000, kObstacleLastsMs = 1'000;
+  constexpr std::chrono::milliseconds kTimeout(5'000);
+  const std::int64_t now = now_ms();
+  Topics due;
+  bool must_wait = false;
+  for (const std::string& topic : topics) {
     const MutexLock lock(mutex_);
-    if (const auto found = limits_.find(topic); found != limits_.end()) {
-      Limit& limit = found->second;
-      if (!limit.bytes && !std::exchange(limit.has_warned, true))
-        size_limits_logger.warn("The proxy cannot read max.message.bytes of ", topic,
-                                " and assumes at least ", kDefaultBytes,
-                                ". Give the user of upstream_security DescribeConfigs and Read on the topic");
-      const bool is_outdated = limit.bytes && bytes > std::min(*limit.bytes, kSmallBytes) &&
-                               now_ms - limit.answered_ms > 2 * kRenewalMs;
-      if (!is_outdated && now_ms - limit.asked_ms < kRenewalMs) continue;
-      limit.asked_ms = now_ms;
-      waits |= is_outdated;
-    } else if (has_answered_.value_or(true)) {
-      waits = true;
-    } else {
-      limits_[topic].asked_ms = now_ms;
-    }
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = kTopicResource;
-    resource.resource_name = topic;
-    *resource.configuration_keys = {"max.message.bytes", "message.timestamp.type"};
+    const auto found = states_.find(topic);
+    const bool has_room = found != states_.end() && !found->second.obstacle;
+    if (found != states_.end() &&
+        now - found->second.checked_ms < (has_room ? kRoomLastsMs : kObstacleLastsMs))
+      continue;
+    if (has_room) found->second.checked_ms = now;  // so that only one write begins the check
+    must_wait |= !has_room;
+    due.insert(topic);
   }
-  if (request.resources.empty()) return false;
-  const auto lookup = std::make_shared<Lookup>();
-  lookup->asked_ms = now_ms;
-  // Any broker checks the right before it looks for the partition.
-  protocol::DescribeProducersRequest trial;
-  for (const auto& resource : request.resources) {
-    lookup->topics.push_back(resource.resource_name);
-    trial.topics.emplace_back().name = resource.resource_name;
-    trial.topics.back().partition_indexes = {0};
-  }
-  const auto into = [&](auto* field) {
-    return [self = shared_from_this(), lookup, field, resume,
-            waiting = waits ? context.shared_from_this() : nullptr](const auto& response) {
-      *field = response;
-      if (--lookup->missing > 0) return;
-      self->take(*lookup);
-      if (!waiting) return;
-      waiting->is_waiting = false;
-      resume();
-    };
-  };
-  context.is_waiting = waits;
-  sender.send_to_any<protocol::DescribeConfigsResponse>(std::move(request), {.timeout = kTimeout},
-                                                        into(&lookup->configs));
-  sender.send_to_any<protocol::DescribeProducersResponse>(std::move(trial), {.timeout = kTimeout},
-                                                          into(&lookup->producers));
-  return waits;
+  if (due.empty()) return false;
+  read({client::Admin(sender, {.total = kTimeout, .attempt = kTimeout}), now + kTimeout.count(),
+        must_wait ? std::move(done) : [] {}},
+       due);
+  return must_wait;
 }
 
-void SizeLimits::take(const Lookup& lookup) {
+void SizeLimits::read(const Check& check, const Topics& topics) {
+  if (topics.empty()) return check.done();
+  std::vector<client::ConfigResource> resources;
+  for (const std::string& topic : topics) resources.push_back({.name = topic});
+  const auto take = [this, self = shared_from_this(), check,
+                     topics](const Result<client::FoundConfigs, client::Error>& found) {
+    Raises raises;
+    for (const std::string& topic : topics) {
+      const auto configs = configs_in(found, topic);
+      if (!configs) {
+        note_failure(topic, configs.error(),
+                     concat("The proxy cannot read the size limit of the encrypted topic ", topic,
+                            ". Its upstream_security needs a login with DescribeConfigs on the topic."));
+        continue;
+      }
+      for (const client::ConfigEntry& entry : *configs)
+        if (is_too_low(entry.name, entry.value.value_or(""))) raises[topic].push_back(entry.name);
+      if (!raises.contains(topic)) note(topic, std::nullopt);
+    }
+    raises.empty() ? check.done() : raise(check, raises);
+  };
+  check.admin.run(client::describe_configs(resources, {.keys = {{kSettings.begin(), kSettings.end()}}}),
+                  take);
+}
+
+// Then reads the limits again, because brokers apply a change a moment after the controller.
+void SizeLimits::raise(const Check& check, const Raises& raises) {
+  using Response = protocol::IncrementalAlterConfigsResponse;
+  protocol::IncrementalAlterConfigsRequest request;
+  std::map<std::string, std::string> changes;  // as the command has them
+  for (const auto& [topic, settings] : raises) {
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = static_cast<std::int8_t>(client::ConfigType::kTopic);
+    resource.resource_name = topic;
+    for (const std::string& setting : settings) {
+      resource.configs.emplace_back().name = setting;
+      resource.configs.back().value = concat(kMinBytes);
+      changes[topic] += concat(resource.configs.size() > 1 ? "," : "", setting, "=", kMinBytes);
+    }
+  }
+  const auto take = [this, self = shared_from_this(), check,
+                     changes](const Result<Response, client::Error>& response) {
+    std::map<std::string, client::Error> errors;
+    for (const Response answers = response.value_or(Response()); const auto& answer : answers.responses)
+      if (answer.error_code != 0)
+        errors[answer.resource_name] = client::refusal(answer.error_code, answer.error_message).error();
+    Topics raised;
+    for (const auto& [topic, change] : changes) {
+      if (!response) errors[topic] = response.error();
+      if (now_ms() > check.deadline_ms)
+        errors.try_emplace(topic, client::Error::Kind::kTimedOut, "the brokers do not show the new limit");
+      if (const auto error = errors.find(topic); error != errors.end()) {
+        note_failure(topic, error->second,
+                     concat("Full batches would not fit into the encrypted topic ", topic,
+                            ", and the proxy cannot raise its limit. Give its upstream_security AlterConfigs "
+                            "on the topic, or run: ",
+                            command_for(topic, change)));
+      } else {
+        size_limits_logger.info("Set ", change, " for ", topic, ", because encryption makes batches larger");
+        raised.insert(topic);
+      }
+    }
+    read(check, raised);
+  };
+  check.admin.ask<Response>(client::kController, std::move(request), take);
+}
+
+void SizeLimits::note_failure(const std::string& topic, const client::Error& error, std::string message) {
+  using enum protocol::ErrorCode;
+  // The broker answers for such a topic.
+  if (error.code == kUnknownTopicOrPartition || error.code == kInvalidTopicException) return forget(topic);
+  const bool may_pass =
+      error.may_pass() || error.code == kUnknownServerError || error.kind == client::Error::Kind::kStopped;
+  if (const MutexLock lock(mutex_); may_pass && states_.contains(topic) && !states_.at(topic).obstacle)
+    return;
+  if (may_pass) message = concat("Writes wait. If the cluster is healthy, this is the cause: ", message);
+  if (warning_.is_due()) size_limits_logger.warn(message, " (", error.to_string(), ")");
+  note(topic, Obstacle{std::move(message), may_pass});
+}
+
+void SizeLimits::note(const std::string& topic, std::optional<Obstacle> obstacle) {
   constexpr std::size_t kMaxTopics = 100'000;
   const MutexLock lock(mutex_);
-  has_answered_ = lookup.configs.has_value() || has_answered_.value_or(false);
-  is_refused_ = !lookup.producers && !lookup.producers.error().may_pass();
-  if (limits_.size() > kMaxTopics) limits_.clear();
-  for (const std::string& topic : lookup.topics) {
-    Limit& limit = limits_[topic];
-    limit.asked_ms = limit.answered_ms = lookup.asked_ms;
-    if (is_refused_) limit.shows_producers = false;
-  }
-  if (lookup.producers)
-    for (const auto& topic : lookup.producers->topics)
-      for (const auto& partition : topic.partitions)
-        limits_[topic.name].shows_producers =
-            partition.error_code == 0 ||
-            protocol::is_retriable(protocol::error_from_wire(partition.error_code));
-  if (!lookup.configs) return;
-  for (const auto& topic : lookup.configs->results) {
-    if (topic.error_code == protocol::wire(protocol::ErrorCode::kUnknownTopicOrPartition))
-      limits_.erase(topic.resource_name);
-    for (const auto& config : topic.configs) {
-      if (config.name == "message.timestamp.type")
-        limits_[topic.resource_name].has_create_time = config.value == "CreateTime";
-      if (config.name == "max.message.bytes" && config.value)
-        limits_[topic.resource_name].bytes = std::strtoull(config.value->c_str(), nullptr, 10);
-    }
-  }
+  if (states_.size() >= kMaxTopics) states_.clear();
+  states_[topic] = {std::move(obstacle), now_ms()};
+}
+
+std::optional<SizeLimits::Obstacle> SizeLimits::obstacle(const std::string& topic) const {
+  const MutexLock lock(mutex_);
+  const auto found = states_.find(topic);
+  return found == states_.end() ? std::nullopt : found->second.obstacle;
+}
+
+void SizeLimits::forget(const std::string& topic) {
+  const MutexLock lock(mutex_);
+  states_.erase(topic);
 }
 
 }  // namespace barnabas::proxy

@@ -1,56 +1,77 @@
-// The max.message.bytes of the upstream's topics, and whether the proxy can read their batches.
+// Makes sure that encrypted topics take the full batches of default clients.
 #pragma once
 
-#include <algorithm>
+#include <array>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
-#include "client/sender.h"
+#include "client/admin/configs.h"
 #include "common/clock.h"
 #include "common/mutex.h"
-#include "proxy/filters/filter.h"
+#include "common/once_a_second.h"
 
 namespace barnabas::proxy {
 
-// Any thread. Lookups keep it alive. Topics have their names in the upstream.
+// Reads the limits of topics with the proxy's own client, and raises those that are too low. Any thread may
+// call. Checks keep it alive. Topics have their names in the upstream.
 class SizeLimits : public std::enable_shared_from_this<SizeLimits> {
  public:
-  static constexpr std::size_t kDefaultBytes = 1'048'588;
+  // Encrypted, a batch of 1 MB from librdkafka needs up to 2.6 MB, and a compressed one from Java 4.9 MB.
+  static constexpr std::int64_t kMinBytes = 8 << 20;
+  static constexpr std::string_view kBatchSetting = "max.message.bytes";
+  // A broker also refuses a batch that is larger than a segment.
+  static constexpr std::array<std::string_view, 2> kSettings = {kBatchSetting, "segment.bytes"};
+
+  // Why a topic must not be written.
+  struct Obstacle {
+    std::string message;  // for the client, so it names no broker
+    bool may_pass = false;
+  };
+  using Topics = std::set<std::string>;
+  using Done = std::function<void()>;
 
   explicit SizeLimits(const Clock& clock) : clock_(clock) {}
 
-  // Without an answer: the topic is expected to take the batch that a client sends.
-  static std::size_t assumed_for(std::size_t plain_bytes) { return std::max(kDefaultBytes, plain_bytes); }
-  // Nullopt if the upstream has not said.
-  std::optional<std::size_t> of(const std::string& topic) const;
-  // Whether the proxy can tell the pieces of a failed batch from a retry. That needs DescribeProducers and
-  // the right to read. Nullopt if the upstream has neither answered nor refused.
-  std::optional<bool> allows_checks(const std::string& topic) const;
-  bool has_create_time(const std::string& topic) const;  // false if that is unknown
-  // Renews the limits that are old. `batches` has the size of the largest batch for each topic. Returns as
-  // Filter::waits() does; a topic in steady use never waits.
-  bool find(client::Sender& sender, const std::map<std::string, std::size_t>& batches, FilterContext& context,
-            const Resume& resume);
+  // Whether this value of this setting would refuse a batch of kMinBytes.
+  static bool is_too_low(std::string_view setting, std::string_view value);
+  // The command that gives a topic these settings, such as "max.message.bytes=8388608".
+  static std::string command_for(std::string_view topic, std::string_view settings);
+
+  // Checks the topics whose state is unknown or old. Returns true if a write must wait for that, and only
+  // then calls `done`, on any thread. A topic that had room at its last check never waits.
+  bool waits(client::Sender& sender, const Topics& topics, Done done);
+  // Nullopt if the topic has room, or does not exist.
+  std::optional<Obstacle> obstacle(const std::string& topic) const;
+  // Lets the next write wait for a check.
+  void forget(const std::string& topic);
 
  private:
-  struct Limit {
-    std::optional<std::size_t> bytes;
-    std::int64_t asked_ms = 0, answered_ms = 0;
-    bool has_warned = false, has_create_time = false;
-    std::optional<bool> shows_producers;
+  struct State {
+    std::optional<Obstacle> obstacle;
+    std::int64_t checked_ms = 0;
   };
-  struct Lookup;
+  struct Check {
+    client::Admin admin;
+    std::int64_t deadline_ms = 0;
+    Done done;
+  };
+  using Raises = std::map<std::string, std::vector<std::string>>;  // the low settings of each topic
 
-  void take(const Lookup& lookup);
+  void read(const Check& check, const Topics& topics);
+  void raise(const Check& check, const Raises& raises);
+  void note_failure(const std::string& topic, const client::Error& error, std::string message);
+  void note(const std::string& topic, std::optional<Obstacle> obstacle);
+  std::int64_t now_ms() const { return clock_.monotonic_ns() / 1'000'000; }
 
   const Clock& clock_;
   mutable Mutex mutex_;
-  std::map<std::string, Limit> limits_ GUARDED_BY(mutex_);
-  // False while all lookups have failed, as when the proxy has no login of its own.
-  std::optional<bool> has_answered_ GUARDED_BY(mutex_);
-  bool is_refused_ GUARDED_BY(mutex_) = false;  // the last question about producers, for all its topics
+  std::map<std::string, State> states_ GUARDED_BY(mutex_);
+  OnceASecond warning_;
 };
 
 }  // namespace barnabas::proxy

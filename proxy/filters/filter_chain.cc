@@ -8,9 +8,7 @@
 #include "protocol/header.h"
 #include "protocol/messages/request_header.h"
 #include "protocol/messages/response_header.h"
-#include "proxy/encryption/encrypted_write.h"
 #include "proxy/encryption/key_ring.h"
-#include "proxy/encryption/stored_pieces.h"
 #include "proxy/filters/filters.h"
 #include "proxy/frame_layout.h"
 #include "proxy/switch/gate_filter.h"
@@ -57,14 +55,13 @@ bool needs_broker(Message& response) {
 
 FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, dispatch::Faults& faults,
                          const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client,
-                         const FilterChain* earlier, SwitchState switch_state, OwnLogin own_login)
+                         const FilterChain* earlier, SwitchState switch_state)
     : settings_(std::move(settings)),
       switch_state_(std::move(switch_state)),
       faults_(faults),
       traces_(traces),
       audit_(earlier != nullptr ? earlier->audit_ : std::make_shared<Audit>(cluster, settings_.audit, clock)),
-      topics_(earlier != nullptr ? earlier->topics_
-                                 : std::make_shared<TopicLookup>(std::move(own_client), own_login)),
+      topics_(earlier != nullptr ? earlier->topics_ : std::make_shared<TopicLookup>(std::move(own_client))),
       timeline_(earlier != nullptr ? earlier->timeline_ : std::make_shared<Timeline>()),
       is_configured_(settings_.reads_requests() || !settings_.limits.empty() || switch_state_.gate) {
   const bool has_rules = !settings_.access.empty();
@@ -88,9 +85,8 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
   if (encrypts) {
     keys_ = std::make_shared<KeyRing>(settings_.encryption.keys_file, clock);
     if (earlier != nullptr) inherit_keys(*earlier);
-    pieces_ =
-        earlier != nullptr && earlier->pieces_ ? earlier->pieces_ : std::make_shared<StoredPieces>(clock);
-    filters_.push_back(make_encryption_filter(settings_, *topics_, keys_, pieces_, clock));
+    filters_.push_back(make_size_filter(settings_, *topics_, clock));
+    filters_.push_back(make_encryption_filter(settings_, *topics_, keys_));
     filters_.push_back(make_decryption_filter(settings_, *topics_, keys_));
     filters_.push_back(make_write_count_filter(settings_, *topics_, writes_));
   }
@@ -189,7 +185,6 @@ Filtered FilterChain::pass_request(FilterContext& context, ByteView frame, const
     if (is_answered) return {Filtered::Kind::kFails};
   }
   if (is_answered) return answer(context, *request, header.correlation_id);
-  if (EncryptedWrite* const write = EncryptedWrite::of(&context)) write->begin(*request);
   return request->is_changed ? with_body(Filtered::Kind::kPasses, head, *request, context) : Filtered();
 }
 

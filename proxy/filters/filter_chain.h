@@ -21,7 +21,6 @@
 namespace barnabas::proxy {
 
 class KeyRing;
-class StoredPieces;
 
 // What becomes of a message.
 struct Filtered {
@@ -43,8 +42,7 @@ class FilterChain {
   // the known topics of `earlier`, which has the same audit level.
   FilterChain(const std::string& cluster, FilterSettings settings, dispatch::Faults& faults,
               const std::atomic<bool>& traces, const Clock& clock, OwnClient own_client = {},
-              const FilterChain* earlier = nullptr, SwitchState switch_state = {},
-              OwnLogin own_login = OwnLogin::kNone);
+              const FilterChain* earlier = nullptr, SwitchState switch_state = {});
 
   const FilterSettings& settings() const { return settings_; }
 
@@ -98,7 +96,6 @@ class FilterChain {
   std::vector<std::unique_ptr<Filter>> filters_;
   std::size_t observers_ = 0;  // the first filters; the others are guards
   bool is_configured_ = false;
-  std::shared_ptr<StoredPieces> pieces_;  // null without encryption
 };
 
 }  // namespace barnabas::proxy

@@ -50,6 +50,10 @@ Result<TenantRule, std::string> parse_tenant_rule(std::string_view text) {
   return rule;
 }
 
+bool is_topic_of_kafka(std::string_view topic) {
+  return std::ranges::count(kTopicsOfKafka, topic) > 0;
+}
+
 std::string check_prefix(std::string_view prefix) {
   if (prefix.size() > kMaxPrefix || !std::ranges::all_of(prefix, is_topic_letter))
     return concat("'", prefix, "' may have up to ", kMaxPrefix, " letters, digits, '.', '_' and '-'");

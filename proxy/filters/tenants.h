@@ -20,6 +20,9 @@ struct TenantRule {
 // Reads "PRINCIPAL=PREFIX". The error is a sentence.
 Result<TenantRule, std::string> parse_tenant_rule(std::string_view text);
 
+// Whether only brokers write to the topic.
+bool is_topic_of_kafka(std::string_view topic);
+
 // These return what is wrong, or an empty string.
 std::string check_prefix(std::string_view prefix);
 // A prefix of `left` must not be the start of another one of `right`, or the other way round.

@@ -18,17 +18,13 @@ namespace barnabas::proxy {
 
 // Returns the proxy's own client of the upstream. Without one, all lookups fail.
 using OwnClient = std::function<client::Sender*()>;
-// Of that client. kMissing: it has none, although the proxy logs in for other clients.
-enum class OwnLogin : std::uint8_t { kNone, kMissing, kPresent };
 
 // Any thread. Each lookup is one Metadata request, and returns as Filter::waits() does.
 class TopicLookup : public std::enable_shared_from_this<TopicLookup> {
  public:
-  explicit TopicLookup(OwnClient own_client, OwnLogin own_login = OwnLogin::kNone)
-      : own_client_(std::move(own_client)), own_login_(own_login) {}
+  explicit TopicLookup(OwnClient own_client) : own_client_(std::move(own_client)) {}
 
   client::Sender* own_client() const { return own_client_ ? own_client_() : nullptr; }
-  OwnLogin own_login() const { return own_login_; }
   void learn(const Uuid& id, std::string name);
   // Empty for an unknown id.
   std::string upstream_name(const Uuid& id) const;
@@ -51,7 +47,6 @@ class TopicLookup : public std::enable_shared_from_this<TopicLookup> {
             const Resume& resume);
 
   const OwnClient own_client_;
-  const OwnLogin own_login_;
   mutable Mutex mutex_;
   std::unordered_map<Uuid, std::string> names_ GUARDED_BY(mutex_);  // as in the upstream
 };

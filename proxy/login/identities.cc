@@ -51,12 +51,6 @@ std::shared_ptr<const UpstreamCredentials> Identities::find(std::string_view pri
   return found == entries_.end() ? nullptr : found->credentials;
 }
 
-bool Identities::any_uses_sasl() const {
-  return std::ranges::any_of(entries_, [](const Entry& entry) {
-    return entry.credentials->security && entry.credentials->security->begin_login;
-  });
-}
-
 void Identities::watch_certificates(const std::string& use, security::CertificateWatch& watch) const {
   for (const Entry& entry : entries_)
     if (entry.credentials->security) watch.add(use, entry.credentials->security->tls);

@@ -21,7 +21,6 @@ class Identities {
 
   // By the first rule that applies; null without one.
   std::shared_ptr<const UpstreamCredentials> find(std::string_view principal) const;
-  bool any_uses_sasl() const;
   void watch_certificates(const std::string& use, security::CertificateWatch& watch) const;
 
  private:

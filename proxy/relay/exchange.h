@@ -24,7 +24,7 @@ namespace barnabas::proxy {
 // Belongs to the connection's thread.
 struct Exchange {
   explicit Exchange(const std::shared_ptr<network::MemoryBudget>& budget)
-      : to_server(budget), to_client(budget), pieces(budget, 0) {}
+      : to_server(budget), to_client(budget) {}
 
   // Answers a request without the upstream, after the responses to earlier requests.
   void answer(PendingRequest request) {
@@ -41,9 +41,6 @@ struct Exchange {
     pending.push({.is_of_proxy = true});
   }
 
-  // Whether the last request goes to the broker in several, which nothing may overtake.
-  bool sends_pieces() const { return pieces.bytes() > 0; }
-
   // Whether the proxy has identified the client, by its own login or by a certificate.
   bool has_own_name() const { return gate && gate->client().principal() != kAnonymous; }
   std::string_view principal() const {
@@ -58,7 +55,6 @@ struct Exchange {
   PendingRequests pending;
   Outlet to_server;
   Outlet to_client;
-  network::BudgetCharge pieces;               // for the batches of an EncryptedWrite
   std::string client_address;                 // IP address
   std::unique_ptr<LoginGate> gate;            // null: clients log in to the brokers, or need not
   std::unique_ptr<PassedLogin> passed_login;  // null unless the filters need the name of a login there
@@ -69,7 +65,7 @@ struct Exchange {
   std::function<bool(bool is_named)> stands_in;
   std::shared_ptr<LiveConnection> live;  // set when the connection opens
   Resume resume;               // continues the direction that has paused for a lookup of the filters
-  bool request_waits = false;  // for such a lookup, a limit, pieces, or the answer to a passed login
+  bool request_waits = false;  // for such a lookup, a limit, or the answer to a passed login
 
   // The wait of the current request for a limit.
   struct Throttle {

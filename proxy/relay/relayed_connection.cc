@@ -306,8 +306,7 @@ void RelayedConnection::finish_side(Side& side) {
 
 // Requests that were sent before the client closed still reach the upstream, and their responses the client.
 void RelayedConnection::pass_end_on() {
-  if (client_.ended && server_.watch && !client_.splitter.paused() && !server_.outlet.is_blocked() &&
-      !exchange_.sends_pieces())
+  if (client_.ended && server_.watch && !client_.splitter.paused() && !server_.outlet.is_blocked())
     ::shutdown(server_.watch->fd(), SHUT_WR);
 }
 

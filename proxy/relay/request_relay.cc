@@ -14,7 +14,6 @@
 #include "protocol/messages/response_header.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
-#include "proxy/encryption/encrypted_write.h"
 #include "proxy/filters/filters.h"
 #include "proxy/frame_layout.h"
 #include "proxy/rewrite/versions.h"
@@ -79,10 +78,6 @@ std::optional<bool> has_response(ByteView head) {
 
 FrameAction RequestRelay::on_head(ByteView head, std::size_t size) {
   if (drops_) return {FrameAction::Kind::kSkip};
-  if (exchange_.sends_pieces()) {
-    exchange_.request_waits = true;
-    return {FrameAction::Kind::kPause};
-  }
   if (!context_.filters.is_current(filters_.get())) {
     // Nothing of this request was passed on yet. Its fetch session, too, must begin again under the new
     // rules.
@@ -282,11 +277,7 @@ std::string RequestRelay::on_whole(ByteView frame, bool lasting) {
   if (!responds) return "malformed Produce request";
   if (filtered.kind == Filtered::Kind::kAnswered)
     return refuse(frame, std::move(filtered.frame), converted.response.get());
-  if (auto* write = EncryptedWrite::of(filter_context_.get()); write != nullptr && write->held_bytes() > 0) {
-    write->note_sent(filtered.frame);
-    exchange_.pieces.resize(static_cast<std::int64_t>(write->held_bytes()));
-  }
-  if (*responds || exchange_.sends_pieces()) {
+  if (*responds) {
     expect_response(frame, converted.frame.empty() ? version : converted.version,
                     std::move(converted.response));
   } else {

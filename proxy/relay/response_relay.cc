@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "common/strings/text.h"
-#include "proxy/encryption/encrypted_write.h"
 #include "proxy/frame_layout.h"
 
 namespace barnabas::proxy {
@@ -26,8 +25,6 @@ FrameAction ResponseRelay::on_head(ByteView head, std::size_t size) {
     return {FrameAction::Kind::kFail, 0,
             concat("response with correlation id ", id, " instead of ", request.correlation_id)};
   }
-  if (EncryptedWrite* const write = EncryptedWrite::of(request.filter_context.get()))
-    return head.size() < size ? FrameAction{FrameAction::Kind::kWhole} : follow_write(*write, head);
   const bool is_filtered =
       request.filter_context && request.filters->wants_response(*request.filter_context, size);
   if (is_filtered || request.conversion) return collect(head, size, is_filtered);
@@ -36,27 +33,6 @@ FrameAction ResponseRelay::on_head(ByteView head, std::size_t size) {
   if (key != protocol::ApiKey::kFetch || size <= kCollectedFetchBytes) return collect(head, size, false);
   hider_ = std::make_unique<EndpointHider>();
   return {FrameAction::Kind::kPass};
-}
-
-FrameAction ResponseRelay::follow_write(EncryptedWrite& write, ByteView frame) {
-  using Kind = EncryptedWrite::Step::Kind;
-  const PendingRequest& request = exchange_.pending.front();
-  FilterContext& filter_context = *request.filter_context;
-  auto step = write.take_response(frame, exchange_.resume);
-  if (!step) return {FrameAction::Kind::kFail, 0, std::move(step.error())};
-  if (step->kind == Kind::kWaits) return {FrameAction::Kind::kPause};
-  withholds_ = step->kind == Kind::kSends || write.is_silent();
-  if (step->kind == Kind::kSends) {
-    next_pieces_ = std::move(step->frame);
-    return {FrameAction::Kind::kWhole};
-  }
-  if (!filter_context.closes.empty()) return {FrameAction::Kind::kFail, 0, filter_context.closes};
-  if (withholds_) return {FrameAction::Kind::kWhole};
-  if (!step->frame.empty()) frame = step->frame;
-  FrameAction action =
-      collect(frame, frame.size(), request.filters->wants_response(filter_context, frame.size()));
-  if (changed_.empty()) changed_ = std::move(step->frame);
-  return action;
 }
 
 // Changes the response once it is whole. This cannot wait for on_whole(), which cannot pause.
@@ -113,9 +89,7 @@ std::string ResponseRelay::on_whole(ByteView frame, bool lasting) {
     if (!next->empty()) exchange_.send_for_login(*next);
     return {};
   }
-  if (std::exchange(withholds_, false)) {
-    if (exchange_.tap) exchange_.tap->add_response(frame);
-  } else if (!changed_.empty()) {
+  if (!changed_.empty()) {
     if (exchange_.tap) exchange_.tap->add_response(frame);
     exchange_.to_client.add_owned(std::exchange(changed_, {}));
   } else {
@@ -127,13 +101,6 @@ std::string ResponseRelay::on_whole(ByteView frame, bool lasting) {
 void ResponseRelay::on_end() {
   hider_.reset();
   if (exchange_.tap) exchange_.tap->end_response();
-  if (!next_pieces_.empty()) {
-    if (exchange_.tap) {
-      exchange_.tap->add_request(next_pieces_);
-      exchange_.tap->end_request();
-    }
-    return exchange_.to_server.add_owned(std::exchange(next_pieces_, {}));
-  }
   const PendingRequest request = exchange_.pending.pop();
   if (!request.is_raw_token && !request.is_of_proxy) {
     const std::int64_t elapsed_ns = context_.clock.monotonic_ns() - request.received_ns;
@@ -143,10 +110,6 @@ void ResponseRelay::on_end() {
   }
   while (!exchange_.pending.empty() && !exchange_.pending.front().answer.empty())
     exchange_.to_client.add_copy(exchange_.pending.pop().answer);
-  if (exchange_.sends_pieces() && exchange_.pending.empty()) {
-    exchange_.pieces.resize(0);
-    exchange_.resume();
-  }
 }
 
 }  // namespace barnabas::proxy

@@ -11,8 +11,6 @@
 
 namespace barnabas::proxy {
 
-class EncryptedWrite;
-
 // Matches responses to requests and replaces the addresses in them. Belongs to the connection's thread.
 class ResponseRelay final : public FrameVisitor {
  public:
@@ -27,7 +25,6 @@ class ResponseRelay final : public FrameVisitor {
   static constexpr std::size_t kCollectedFetchBytes = 64 * 1024;
 
  private:
-  FrameAction follow_write(EncryptedWrite& write, ByteView frame);
   FrameAction collect(ByteView head, std::size_t size, bool is_filtered);
   FrameAction take_converted(OldConversion<Buffer>::Outcome outcome);
 
@@ -36,8 +33,6 @@ class ResponseRelay final : public FrameVisitor {
   OldConversion<Buffer> conversion_;
   std::unique_ptr<EndpointHider> hider_;  // while a long Fetch response passes
   Buffer changed_;                        // replaces a collected response, from on_head() to on_whole()
-  Buffer next_pieces_;      // a request that takes the place of the answered one, until on_end()
-  bool withholds_ = false;  // the client does not get the current response
 };
 
 }  // namespace barnabas::proxy

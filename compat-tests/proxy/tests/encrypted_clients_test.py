@@ -29,4 +29,4 @@ def test_franz_go_loses_no_acknowledged_record(options, tmp_path, stack, clock, 
         assert stored == sorted(written) == list(range(20_000))
     else:
         assert 19_999 in written
-        assert written <= set(stored)
+        assert sorted(written) == stored

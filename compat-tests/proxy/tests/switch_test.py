@@ -361,7 +361,7 @@ def test_a_tenant_with_encryption_and_a_target_with_logins(old, stack, tmp_path)
     assert producer.flush(20) == 0
     assert [(one.offset(), one.value()) for one in read_all(alice)] == [(1, b"secret 1"), (2, b"secret 2")]
     assert [b"secret" in one.value() for one in read_all(direct, "red.orders")] == [False, False]
-    values, offsets = [b"%01000d" % number for number in range(1000)], []  # these need pieces
+    values, offsets = [b"%01000d" % number for number in range(1000)], []  # encrypted, they exceed 1 MB
     with_full_batches = Producer(alice | {"enable.idempotence": True, "linger.ms": 500})
     for value in values:
         with_full_batches.produce("orders", value, on_delivery=lambda _, one: offsets.append(one.offset()))
