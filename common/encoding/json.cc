@@ -10,6 +10,7 @@
 
 #include "common/encoding/json/grammar.h"
 #include "common/encoding/text_encoding.h"
+#include "common/encoding/unicode_escape.h"
 #include "common/resources/large_work.h"
 #include "common/resources/memory_shares.h"
 #include "common/strings/text.h"
@@ -45,17 +46,8 @@ bool exceeds_double(std::string_view token) {
   return is_valid(shape);
 }
 
-// Whether the text begins with the escape of one of the 1024 surrogates from `first` on.
-bool begins_with_surrogate(std::string_view text, unsigned first) {
-  unsigned unit = 0;
-  if (text.size() >= 6 && text.starts_with("\\u"))
-    std::from_chars(text.data() + 2, text.data() + 6, unit, 16);
-  return unit >= first && unit < first + 1024;
-}
-
 // Replaces the well-formed parts that the library refuses. All offsets stay the same.
 std::string mask_for_library(std::string_view text, std::vector<MaskedNumber>& numbers) {
-  constexpr unsigned kHigh = 0xd800, kLow = 0xdc00;
   std::string masked(text);
   bool is_quoted = false;
   for (std::size_t at = 0, size = 0; at < text.size(); at += size) {
@@ -64,10 +56,10 @@ std::string mask_for_library(std::string_view text, std::vector<MaskedNumber>& n
     if (rest[0] == '"') {
       is_quoted = !is_quoted;
     } else if (rest[0] == '\\') {
-      const bool is_high = begins_with_surrogate(rest, kHigh);
-      const bool is_pair = is_high && begins_with_surrogate(rest.substr(6), kLow);
-      if (!is_pair && (is_high || begins_with_surrogate(rest, kLow))) masked.replace(at + 2, 4, "fffd");
-      size = is_pair ? 12 : 2;
+      std::string_view after = rest;
+      const auto code = take_unicode_escape(after);
+      if (code && is_surrogate(*code)) masked.replace(at + 2, 4, "fffd");
+      size = code ? rest.size() - after.size() : 2;
     } else if (!is_quoted && std::string_view("-0123456789").contains(rest[0])) {
       const std::string_view token = rest.substr(0, rest.find_first_not_of("0123456789+-.eE"));
       size = token.size();

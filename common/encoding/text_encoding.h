@@ -12,8 +12,8 @@ namespace barnabas {
 
 void append_utf8(std::string& out, std::uint32_t code_point);
 
-// Removes byte order marks and converts UTF-16 to UTF-8. Detects UTF-16 by its mark or by zero bytes. Other
-// bytes stay unchanged. Errors: UTF-32, truncated or invalid UTF-16, binary data.
+// Removes byte order marks and converts UTF-16 to UTF-8. Only its mark shows that a text is UTF-16. Other
+// bytes stay unchanged. Errors: UTF-32, truncated or invalid UTF-16, zero bytes.
 Result<std::string, std::string> text_of_file(std::string bytes);
 
 // The length of the longest prefix that is well-formed UTF-8.

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "common/encoding/text_encoding.h"
+#include "common/encoding/unicode_escape.h"
 
 namespace barnabas {
 
@@ -36,51 +37,17 @@ bool is_continued(std::string_view line) {
   return backslashes % 2 == 1;
 }
 
-std::optional<std::uint32_t> parse_hex4(std::string_view text) {
-  if (text.size() < 4) return std::nullopt;
-  std::uint32_t value = 0;
-  for (const char c : text.substr(0, 4)) {
-    std::uint32_t digit = 0;
-    if (c >= '0' && c <= '9') {
-      digit = static_cast<std::uint32_t>(c - '0');
-    } else if (c >= 'a' && c <= 'f') {
-      digit = static_cast<std::uint32_t>(c - 'a' + 10);
-    } else if (c >= 'A' && c <= 'F') {
-      digit = static_cast<std::uint32_t>(c - 'A' + 10);
-    } else {
-      return std::nullopt;
-    }
-    value = value * 16 + digit;
-  }
-  return value;
-}
-
-// Reads the digits after "\u" and, after a high surrogate, the second escape. Returns the number of bytes
-// read.
-std::size_t append_unicode_escape(std::string& out, std::string_view text) {
-  auto code = parse_hex4(text);
-  if (!code) {
-    out += "\\u";
-    return 0;
-  }
-  std::size_t taken = 4;
-  if (*code >= 0xD800 && *code < 0xDC00 && text.substr(4).starts_with("\\u")) {
-    const auto low = parse_hex4(text.substr(6));
-    if (low && *low >= 0xDC00 && *low < 0xE000) {
-      code = 0x10000 + ((*code - 0xD800) << 10) + (*low - 0xDC00);
-      taken = 10;
-    }
-  }
-  append_utf8(out, *code);
-  return taken;
-}
-
 std::string unescape(std::string_view text) {
   std::string out;
   out.reserve(text.size());
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (text[i] != '\\' || i + 1 == text.size()) {
       if (text[i] != '\\') out += text[i];
+      continue;
+    }
+    if (std::string_view rest = text.substr(i); const auto code = take_unicode_escape(rest)) {
+      append_utf8(out, *code);
+      i = text.size() - rest.size() - 1;
       continue;
     }
     switch (const char escaped = text[++i]) {
@@ -97,7 +64,7 @@ std::string unescape(std::string_view text) {
         out += '\f';
         break;
       case 'u':
-        i += append_unicode_escape(out, text.substr(i + 1));
+        out += "\\u";  // without its digits, as in C:\users
         break;
       default:
         out += escaped;

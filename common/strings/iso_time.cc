@@ -66,6 +66,10 @@ std::int64_t IsoTime::fraction_in(int digits) const {
   return number;
 }
 
+std::int64_t IsoTime::epoch_ms() const {
+  return (day.value_or(0) * 86'400 + second.value_or(0) - zone.value_or(0)) * 1000 + fraction_in(3);
+}
+
 std::optional<IsoTime> parse_iso_time(std::string_view text) {
   IsoReader reader{text};
   IsoTime time;

@@ -17,6 +17,8 @@ struct IsoTime {
 
   // The first `digits` digits of the fraction, as a number.
   std::int64_t fraction_in(int digits) const;
+  // Since 1970. Missing parts count as 0, so a time without a zone is UTC.
+  std::int64_t epoch_ms() const;
 };
 
 // "2024-02-29", "12:30[:00[.5]]", or both with "T" or a space between them and an optional "Z" or "+01:00".

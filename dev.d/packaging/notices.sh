@@ -4,7 +4,7 @@
 set -euo pipefail
 cat "$(dirname "$0")/../../NOTICE"
 printf '\nBarnabas contains code of the libraries below, under their own terms.\n'
-for package in lib{re2,absl,pcre2,snappy,lz4,xxhash,zstd,google-perftools,yaml-cpp,boost-url*}-dev \
+for package in lib{re2,absl,pcre2,snappy,lz4,xxhash,zstd,google-perftools,yaml-cpp,pugixml,utfcpp,boost-url*}-dev \
   libprotobuf-dev libssl-dev zlib1g-dev nlohmann-json3-dev; do
   # shellcheck disable=SC2231 # a pattern
   for notice in /usr/share/doc/$package/copyright; do

@@ -75,7 +75,7 @@ std::optional<std::string> before_amazon_s3(const std::string& host, const std::
 }  // namespace
 
 std::string s3_code(const http::Reply& reply) {
-  return s3_word(aws::xml_text(reply.body, "Code"));
+  return s3_word(aws::Xml(reply.body).text("Code"));
 }
 
 bool is_checksum_refusal(const http::Reply& reply) {
@@ -112,7 +112,7 @@ std::string S3Requests::explain(const S3Answer& reply) const {
   std::string text = concat(bucket_.host, bucket_.path, " answers with status ", reply->status,
                             code.empty() ? "" : ", ", code);
   std::string region = s3_word(reply->header("x-amz-bucket-region"));
-  if (region.empty()) region = s3_word(aws::xml_text(reply->body, "Region"));
+  if (region.empty()) region = s3_word(aws::Xml(reply->body).text("Region"));
   if (!region.empty() && region != bucket_.region)
     text += concat("; the bucket is in the region ", region, ", but the configured one is ", bucket_.region);
   else if (reply->status / 100 == 3)

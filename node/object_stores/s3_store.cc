@@ -90,12 +90,12 @@ class S3Store final : public storage::ObjectStore {
     for (std::set<std::size_t> tokens; tokens.size() < kMaxPages;) {
       const S3Answer reply = requests_.ask(request);
       if (!reply || reply->status != 200) return failure("list", pattern, requests_.explain(reply));
-      std::string_view rest = reply->body;
-      if (!trim(rest).ends_with("</ListBucketResult>")) break;
-      while (const auto key = aws::next_xml_text(rest, "Key"))
-        if (key->starts_with(wanted) && !key->ends_with('/')) visit(key->substr(prefix_.size()));
-      if (aws::xml_text(reply->body, "IsTruncated") == "false") return {};
-      const std::string token = aws::xml_text(reply->body, "NextContinuationToken");
+      const aws::Xml page(reply->body);
+      if (!page.is_whole("ListBucketResult")) break;
+      for (const std::string& key : page.texts("Key"))
+        if (key.starts_with(wanted) && !key.ends_with('/')) visit(key.substr(prefix_.size()));
+      if (page.text("IsTruncated") == "false") return {};
+      const std::string token = page.text("NextContinuationToken");
       if (token.empty() || !tokens.insert(std::hash<std::string>()(token)).second) break;
       request.query["continuation-token"] = token;
     }

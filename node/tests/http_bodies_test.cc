@@ -180,16 +180,17 @@ TEST_F(RequestBodies, ConfigValuesMayBeNumbersAndBooleans) {
 TEST_F(RequestBodies, ByteOrderMarksAndUtf16AreAccepted) {
   const std::string body = R"({"topic_name": "new", "configs": [{"name": "ä😀", "value": "1"}]})"
                            "\r\n";
-  std::string little, big;
+  std::string little = "\xff\xfe", big = "\xfe\xff";
   for (const char16_t unit :
        std::u16string(uR"({"topic_name": "new", "configs": [{"name": "ä😀", "value": "1"}]})")) {
     little += {static_cast<char>(unit & 0xff), static_cast<char>(unit >> 8)};
     big += {static_cast<char>(unit >> 8), static_cast<char>(unit & 0xff)};
   }
-  for (const std::string& sent :
-       {body, "\xef\xbb\xbf" + body, little, big, "\xff\xfe" + little, "\xfe\xff" + big}) {
+  for (const std::string& sent : {body, "\xef\xbb\xbf" + body, little, big}) {
     expect_error(ask("POST", kTopicsPath, sent), 400, 40002, "Unknown topic config name: ä😀");
   }
+  EXPECT_EQ(error_of("POST", kTopicsPath, little.substr(2)),
+            "The body contains zero bytes: not a text file, or an unknown encoding; save it as UTF-8.");
   EXPECT_EQ(error_of("POST", kTopicsPath, little.substr(0, 21)),
             "The body is UTF-16 that ends within a character; save it as UTF-8.");
   EXPECT_EQ(

@@ -1,12 +1,12 @@
 #include "security/aws/key_services.h"
 
 #include <algorithm>
-#include <ctime>
 #include <thread>
 #include <utility>
 
 #include "common/encoding/json.h"
 #include "common/settings/file_reader.h"
+#include "common/strings/iso_time.h"
 #include "common/strings/text.h"
 #include "security/aws/xml.h"
 #include "security/oauth/json.h"
@@ -25,13 +25,13 @@ Body ask(const http::ClientRequest& request, std::string_view whom, const Surrou
   constexpr std::size_t kMaxCodeBytes = 100;
   auto response = around.fetch(request);
   while (--attempts > 0 && (!response || response->status >= 500 || response->status == 429 ||
-                            xml_text(response->body, "Code") == "Throttling")) {
+                            Xml(response->body).text("Code") == "Throttling")) {
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
     response = around.fetch(request);
   }
   if (!response) return unexpected(concat(whom, ": ", response.error()));
   if (response->status == kOk) return std::move(response->body);
-  const std::string code = xml_text(response->body, "Code").substr(0, kMaxCodeBytes);
+  const std::string code = Xml(response->body).text("Code").substr(0, kMaxCodeBytes);
   return unexpected(concat(whom, " answers with status ", response->status, code.empty() ? "" : ", ", code));
 }
 
@@ -48,12 +48,11 @@ Found from_json(const Body& body, std::string_view source, const Surroundings& a
 Found issued(Keys keys, const std::string& expiration, std::string_view source, const Surroundings& around) {
   if (keys.id.empty() || keys.secret.empty()) return unexpected(concat(source, " has no complete keys"));
   if (expiration.empty()) return Issued<Keys>{std::move(keys)};
-  std::tm parts{};
-  if (::strptime(expiration.c_str(), "%Y-%m-%dT%H:%M:%S", &parts) == nullptr)
+  const auto end = parse_iso_time(expiration);
+  if (!end || !end->day || !end->second)
     return unexpected(concat(source, " has keys with an invalid Expiration"));
   const std::chrono::milliseconds left = std::min<std::chrono::milliseconds>(
-      std::chrono::milliseconds(std::int64_t{::timegm(&parts)} * 1000 - around.clock->wall_ms()),
-      std::chrono::hours(24));
+      std::chrono::milliseconds(end->epoch_ms() - around.clock->wall_ms()), std::chrono::hours(24));
   const auto now = std::chrono::steady_clock::now();
   // Brokers end a session with its keys, and it is renewed after 85 % of its time: then with new keys.
   return Issued<Keys>{std::move(keys), now + left / 2, now + left * 4 / 5};
@@ -77,9 +76,9 @@ Found from_sts(Query query, const Keys* keys, const Sts& sts, const Surroundings
   }
   const Body body = ask(request, "STS", around);
   if (!body) return unexpected(body.error());
-  return issued(
-      {xml_text(*body, "AccessKeyId"), xml_text(*body, "SecretAccessKey"), xml_text(*body, "SessionToken")},
-      xml_text(*body, "Expiration"), "the answer of STS", around);
+  const Xml xml(*body);
+  return issued({xml.text("AccessKeyId"), xml.text("SecretAccessKey"), xml.text("SessionToken")},
+                xml.text("Expiration"), "the answer of STS", around);
 }
 
 Found from_container(std::string url, const Surroundings& around) {

@@ -65,7 +65,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       break;
     case 7:
       (void)parse_key_set(as_text(bytes));
-      (void)aws::xml_text(as_text(bytes), "Key");
+      (void)aws::Xml(as_text(bytes)).text("Key");
       break;
     case 9:
       if (const auto rules = NameRules::parse(as_text(bytes), "R")) (void)rules->name_of("a/b@R");

@@ -191,9 +191,11 @@ TEST_F(MskLoginTest, KeepsKeysOnlyUntilTheyEnd) {
     EXPECT_THAT(message(begin),
                 ::testing::StartsWith("cannot get keys for AWS: the container's endpoint has"));
   }
-  pages["http://127.0.0.1:2/keys"] =
-      R"({"AccessKeyId":"ENDING","SecretAccessKey":"s","Expiration":"2023-11-14T22:13:20Z"})";
-  EXPECT_THAT(message(begin), ::testing::HasSubstr("ENDING/"));
+  for (const char* now : {"2023-11-14T22:13:20Z", "2023-11-15T00:13:20.000+02:00"}) {
+    pages["http://127.0.0.1:2/keys"] =
+        concat(R"({"AccessKeyId":"ENDING","SecretAccessKey":"s","Expiration":")", now, "\"}");
+    EXPECT_THAT(message(begin), ::testing::HasSubstr("ENDING/"));
+  }
   pages["http://127.0.0.1:2/keys"] = local_keys;
   EXPECT_THAT(message(begin), ::testing::HasSubstr("LOCAL/"));
   asked.clear();

@@ -18,7 +18,7 @@ std::optional<std::int64_t> parse_time(std::string_view text) {
   if (const auto number = parse_number<std::int64_t>(text)) return number;
   const auto time = parse_iso_time(text);
   if (!time || !time->day || !time->second || !time->zone) return std::nullopt;
-  return (*time->day * 86'400 + *time->second - *time->zone) * 1000 + time->fraction_in(3);
+  return time->epoch_ms();
 }
 
 }  // namespace barnabas::services

@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "common/encoding/text_encoding.h"
+#include "common/encoding/unicode_escape.h"
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
 #include "services/admin/scan/formats.h"
@@ -39,14 +40,9 @@ std::string bytes_of_hex(std::string_view text) {
 // Appends the character of the escape at the front, and returns the escape's length.
 std::size_t append_unescaped(std::string& out, std::string_view text) {
   constexpr std::string_view kNames = "\"\\/bfnrt", kLetters = "\"\\/\b\f\n\r\t";
-  const auto unit_at = [text](std::size_t at) {
-    return text.substr(at).starts_with("\\u") ? hex_number(text.substr(at + 2), 4) : std::nullopt;
-  };
-  if (const auto unit = unit_at(0)) {
-    const std::uint32_t low = (*unit & 0xfc00) == 0xd800 ? unit_at(6).value_or(0) : 0;
-    const bool is_pair = (low & 0xfc00) == 0xdc00;
-    append_utf8(out, is_pair ? 0x10000 + ((*unit & 0x3ff) << 10) + (low & 0x3ff) : *unit);
-    return is_pair ? 12 : 6;
+  if (std::string_view rest = text; const auto code = take_unicode_escape(rest)) {
+    append_utf8(out, *code);
+    return text.size() - rest.size();
   }
   const std::size_t named = text.size() > 1 ? kNames.find(text[1]) : std::string_view::npos;
   out += named == std::string_view::npos ? '\\' : kLetters[named];
