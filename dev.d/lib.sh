@@ -178,8 +178,6 @@ build_preset() {
       *) options+=("$1"); shift ;;
     esac
   done
-  # A build directory keeps its compiler, and those of version 0.1.0 have the slower g++.
-  if grep -qsx 'CMAKE_PROJECT_VERSION:STATIC=0.1.0' "build/$preset/CMakeCache.txt"; then options+=(--fresh); fi
   if [ ! -f "build/$preset/build.ninja" ] || [ ${#options[@]} -gt 0 ]; then
     mkdir -p build
     cmake --preset "$preset" "${options[@]}" >"build/$preset.configure.log" 2>&1 </dev/null ||

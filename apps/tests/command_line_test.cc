@@ -154,14 +154,10 @@ TEST_P(CommandTest, AcceptsItsOptionsButNoAbbreviation) {
   }
 }
 
-TEST_P(CommandTest, AcceptsBothNamesOfTheRegistryOrNone) {
-  const auto accepts = [this](const char* option) {
-    return refusal_of(line({option, "--unheard-of"})).contains("unheard-of");
-  };
-  EXPECT_EQ(accepts("--registry=x"), accepts("--schema-registry=x"));
-  EXPECT_EQ(accepts("--registry=x"), GetParam() == "proxy" || GetParam() == "rest-proxy" ||
-                                         GetParam() == "console" || GetParam() == "export" ||
-                                         GetParam() == "import");
+TEST_P(CommandTest, TakesARegistryIfItReadsRecords) {
+  EXPECT_EQ(refusal_of(line({"--schema-registry=x", "--unheard-of"})).contains("unheard-of"),
+            GetParam() == "proxy" || GetParam() == "rest-proxy" || GetParam() == "console" ||
+                GetParam() == "export" || GetParam() == "import");
 }
 
 std::vector<std::string> commands_with_arguments() {

@@ -29,7 +29,7 @@ RemoteCluster::RemoteCluster(network::IoThreads& threads, const MetadataCache& m
     : threads_(threads),
       broker_id_(broker_id),
       location_(std::move(quorum), std::move(security)),
-      // The purpose is "changes". The word before it says that this node checks its own dynamic settings.
+      // The purpose is "changes". A controller of 0.3.0 checks the changes again without the word before it.
       changes_(threads, location_, "checked-changes", broker_id),
       heartbeats_(threads, location_, "heartbeats", broker_id),
       forwarding_(threads, location_, "forwarding", broker_id),

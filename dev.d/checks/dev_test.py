@@ -86,17 +86,6 @@ class Dev(unittest.TestCase):
         self.assertEqual(self.dev("deps", "build").returncode, 1)
         self.assertEqual(self.dev("deps", "build", CXX="g++").returncode, 0)
 
-    def test_a_build_directory_of_the_first_version_chooses_its_compiler_again(self):
-        (self.root / "build/release").mkdir(parents=True)
-        (self.root / "build/release/build.ninja").touch()
-        self.tool("cmake", "echo $* >>calls")
-        self.tool("ninja", "")
-        cache = self.root / "build/release/CMakeCache.txt"
-        for version in ["0.2.0", "0.1.0"]:
-            cache.write_text(f"CMAKE_PROJECT_VERSION:STATIC={version}\n")
-            self.assertEqual(self.dev("build").returncode, 0)
-        self.assertEqual((self.root / "calls").read_text(), "--preset release --fresh\n")
-
     def test_the_number_of_compilers_follows_cores_memory_and_the_limit_of_a_container(self):
         system = self.root / "system"
         (system / "proc").mkdir(parents=True)

@@ -9,10 +9,8 @@
 namespace barnabas::services::report {
 namespace {
 
-// An endpoint of an earlier version has no consequences.
 std::string consequences_text(const Json& finding) {
   constexpr std::size_t kShown = 10;
-  if (!finding.contains("consequences")) return {};
   const Json& all = finding.at("consequences");
   const std::size_t shown = std::min(all.size(), kShown);
   std::string text;

@@ -304,9 +304,6 @@ void alter(const dispatch::RequestContext& context, const ConfigService& service
   const Access access(context);
   const bool is_forwarded =
       context.client->is_forwarded || purpose_in(context.client_id_or_empty()) == "changes";
-  // Brokers of earlier versions forward a change without checking it; see RemoteCluster.
-  const bool is_checked =
-      context.client->is_forwarded || context.client_id_or_empty().ends_with("-checked-changes");
   refuse_repeated(alterations);
   controller::AlterConfigsCommand command;
   command.replace = replace;
@@ -317,7 +314,7 @@ void alter(const dispatch::RequestContext& context, const ConfigService& service
         !access.allows_cluster(Operation::kAlter))
       alteration.outcome = ApiError(ErrorCode::kClusterAuthorizationFailed);
     if (!alteration.outcome)
-      alteration.outcome = check_here(service, alteration, replace, validate_only, is_checked);
+      alteration.outcome = check_here(service, alteration, replace, validate_only, is_forwarded);
     if (!alteration.outcome && !is_forwarded) alteration.outcome = check_cordons(service, alteration.wanted);
     if (!alteration.outcome) command.resources.push_back(alteration.wanted);
   }
