@@ -43,6 +43,7 @@ void Host::start() {
   next.most_descriptors = most_descriptors_;
   next.exit = [this] { exit_with_error(); };
   phase_ = Phase::kStarting;
+  started_at_ = scheduler().now();
   trouble_ = "it is starting";
   last_words_.clear();
   has_offline_directory_ = is_removed_ = false;

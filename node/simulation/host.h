@@ -31,6 +31,7 @@ class Host {
   std::string trouble() const { return runs() ? trouble_ : "it does not run"; }
   // Whether the last process has learned that the node is removed.
   bool is_removed() const { return is_removed_; }
+  Time started_at() const { return started_at_; }
 
   void start();
   // Begins a clean stop. As the signal does, it ends a start at once.
@@ -70,7 +71,7 @@ class Host {
   enum class Phase : std::uint8_t { kStarting, kServing, kStopping } phase_ = Phase::kStarting;
   std::string trouble_, last_words_;
   bool has_offline_directory_ = false, is_removed_ = false, has_lost_files_ = false;
-  Time whole_since_{};
+  Time whole_since_{}, started_at_{};
   std::set<std::string> excuses_, damaged_;
 };
 

@@ -132,8 +132,9 @@ void Mishaps::tend() {
   for (auto& [id, host] : hosts_) {
     if (host.runs() && host.has_offline_directory() && lasting_.empty()) host.stop();
     if (host.runs() || downs_[id] > 0) continue;
-    // A supervisor pauses after an exit.
-    if ((!host.last_words().empty() || host.is_removed()) && !dice_.one_in(5)) continue;
+    // A supervisor pauses after an exit, but not for so long that the cluster seems stuck.
+    const bool has_exited = !host.last_words().empty() || host.is_removed();
+    if (has_exited && !dice_.one_in(5) && scheduler().now() < host.started_at() + 20s) continue;
     if (host.last_words().contains(kNeedsEmptyDisk)) {
       host.note_lost_files();
       for (Disk& disk : host.disks()) disk.replace();
