@@ -1,5 +1,6 @@
 #include "storage/log/log_producers.h"
 
+#include <numeric>
 #include <unordered_map>
 
 #include "storage/log/batch_scanner.h"
@@ -11,6 +12,19 @@ namespace {
 // Batches that were in flight when the broker stopped are at the end of the log.
 constexpr std::int64_t kLookBackBytes = 64 << 20;
 constexpr std::size_t kRecallWindowBytes = 256 << 10;
+
+// The lowest offset whose entry in the index is at or after `position`, but at most `end`.
+std::int64_t offset_at(const Segment& segment, std::int64_t position, std::int64_t end) {
+  std::int64_t low = segment.base_offset();
+  while (low < end) {
+    const std::int64_t middle = std::midpoint(low, end);
+    if (segment.position_before(middle).value_or(position) < position)
+      low = middle + 1;
+    else
+      end = middle;
+  }
+  return low;
+}
 
 }  // namespace
 
@@ -92,7 +106,7 @@ IoResult<std::optional<std::int64_t>> LogProducers::recall(
     auto file = segment.file();
     if (!file) return std::unexpected(file.error());
     BatchScanner scanner(**file, *begin, segment.size(), BatchScanner::Depth::kWhole, kRecallWindowBytes);
-    for (std::int64_t next = segment.base_offset();;) {
+    for (std::optional<std::int64_t> next;;) {
       const auto outcome = scanner.next();
       if (!outcome) return std::unexpected(outcome.error());
       const bool is_batch = *outcome == ScanOutcome::kBatch;
@@ -101,7 +115,7 @@ IoResult<std::optional<std::int64_t>> LogProducers::recall(
         note(scanner.batch());
         next = scanner.batch().next_offset();
       } else if (!damaged) {
-        damaged = next;
+        damaged = next ? *next : offset_at(segment, *begin, newest);
       }
       if (!is_batch) break;
     }
