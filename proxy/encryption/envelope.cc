@@ -167,7 +167,6 @@ Result<Buffer, CryptError> Encryptor::encrypt(ByteView batches, const std::share
     append_bytes(out, key ? batch.bytes().first(kBatchHeaderBytes) : batch.bytes());
     const auto ciphertext = add_records(batch, out);
     if (!ciphertext) return unexpected(ciphertext.error());
-    unpacked_bytes_ = out.size() - start;
     const bool may_shrink = *ciphertext < (out.size() - start) / 10 * 9;
     if (key) finish_batch(out, start, may_shrink ? batch.codec() : records::Codec::kNone);
   }

@@ -35,8 +35,6 @@ class Encryptor {
   // would get ciphertext, and without one its writer could read it back decrypted.
   Result<Buffer, CryptError> encrypt(ByteView batches, const std::shared_ptr<DataKey>& key);
   Allowance& allowance() { return allowance_; }
-  // The size that the last encrypted batch has without compression.
-  std::size_t unpacked_bytes() const { return unpacked_bytes_; }
 
  private:
   // Returns the size of the values that it has encrypted.
@@ -46,7 +44,6 @@ class Encryptor {
   std::optional<Cipher> cipher_;
   Buffer head_;  // of a value, up to its nonce
   Allowance allowance_;
-  std::size_t unpacked_bytes_ = 0;
 };
 
 // Decrypts the batches of one response. Single-threaded.

@@ -12,6 +12,7 @@ namespace barnabas::proxy {
 namespace {
 
 const Logger size_limits_logger("proxy.Encryption");
+constexpr std::size_t kMaxLimitedTopics = 100'000;  // Beyond this, all are checked again.
 
 Result<std::vector<client::ConfigEntry>, client::Error> configs_in(
     const Result<client::FoundConfigs, client::Error>& found, const std::string& topic) {
@@ -32,7 +33,7 @@ std::string SizeLimits::command_for(std::string_view topic, std::string_view set
                 settings);
 }
 
-bool SizeLimits::waits(client::Sender& sender, const Topics& topics, Done done) {
+bool SizeLimits::waits(client::Sender& sender, const Topics& topics, bool distrusts, Done done) {
   constexpr std::int64_t kRoomLastsMs = 10'000, kObstacleLastsMs = 1'000;
   constexpr std::chrono::milliseconds kTimeout(5'000);
   const std::int64_t now = now_ms();
@@ -42,11 +43,11 @@ bool SizeLimits::waits(client::Sender& sender, const Topics& topics, Done done) 
     const MutexLock lock(mutex_);
     const auto found = states_.find(topic);
     const bool has_room = found != states_.end() && !found->second.obstacle;
-    if (found != states_.end() &&
+    if (!distrusts && found != states_.end() &&
         now - found->second.checked_ms < (has_room ? kRoomLastsMs : kObstacleLastsMs))
       continue;
     if (has_room) found->second.checked_ms = now;  // so that only one write begins the check
-    must_wait |= !has_room;
+    must_wait |= distrusts || !has_room;
     due.insert(topic);
   }
   if (due.empty()) return false;
@@ -73,7 +74,7 @@ void SizeLimits::read(const Check& check, const Topics& topics) {
       }
       for (const client::ConfigEntry& entry : *configs)
         if (is_too_low(entry.name, entry.value.value_or(""))) raises[topic].push_back(entry.name);
-      if (!raises.contains(topic)) note(topic, std::nullopt);
+      raises.contains(topic) ? note_lack(topic) : note(topic, std::nullopt);
     }
     raises.empty() ? check.done() : raise(check, raises);
   };
@@ -125,8 +126,12 @@ void SizeLimits::raise(const Check& check, const Raises& raises) {
 
 void SizeLimits::note_failure(const std::string& topic, const client::Error& error, std::string message) {
   using enum protocol::ErrorCode;
-  // The broker answers for such a topic.
-  if (error.code == kUnknownTopicOrPartition || error.code == kInvalidTopicException) return forget(topic);
+  note_lack(topic);
+  if (error.code == kUnknownTopicOrPartition || error.code == kInvalidTopicException) {
+    const MutexLock lock(mutex_);
+    states_.erase(topic);  // The broker answers for such a topic.
+    return;
+  }
   const bool may_pass =
       error.may_pass() || error.code == kUnknownServerError || error.kind == client::Error::Kind::kStopped;
   if (const MutexLock lock(mutex_); may_pass && states_.contains(topic) && !states_.at(topic).obstacle)
@@ -137,9 +142,8 @@ void SizeLimits::note_failure(const std::string& topic, const client::Error& err
 }
 
 void SizeLimits::note(const std::string& topic, std::optional<Obstacle> obstacle) {
-  constexpr std::size_t kMaxTopics = 100'000;
   const MutexLock lock(mutex_);
-  if (states_.size() >= kMaxTopics) states_.clear();
+  if (states_.size() >= kMaxLimitedTopics) states_.clear();
   states_[topic] = {std::move(obstacle), now_ms()};
 }
 
@@ -149,9 +153,17 @@ std::optional<SizeLimits::Obstacle> SizeLimits::obstacle(const std::string& topi
   return found == states_.end() ? std::nullopt : found->second.obstacle;
 }
 
-void SizeLimits::forget(const std::string& topic) {
+void SizeLimits::note_lack(const std::string& topic) {
   const MutexLock lock(mutex_);
-  states_.erase(topic);
+  if (lacked_ms_.size() >= kMaxLimitedTopics) lacked_ms_.clear();
+  lacked_ms_[topic] = now_ms();
+}
+
+bool SizeLimits::may_have_lacked_room(const std::string& topic, std::int64_t since_ms) const {
+  constexpr std::int64_t kLeaderLagMs = 2'000;  // It may apply a change after the broker that was asked.
+  const MutexLock lock(mutex_);
+  const auto found = lacked_ms_.find(topic);
+  return found != lacked_ms_.end() && found->second + kLeaderLagMs >= since_ms;
 }
 
 }  // namespace barnabas::proxy

@@ -25,7 +25,8 @@ class SizeLimits : public std::enable_shared_from_this<SizeLimits> {
   static constexpr std::int64_t kMinBytes = 8 << 20;
   static constexpr std::string_view kBatchSetting = "max.message.bytes";
   // A broker also refuses a batch that is larger than a segment.
-  static constexpr std::array<std::string_view, 2> kSettings = {kBatchSetting, "segment.bytes"};
+  static constexpr std::string_view kSegmentSetting = "segment.bytes";
+  static constexpr std::array kSettings = {kBatchSetting, kSegmentSetting};
 
   // Why a topic must not be written.
   struct Obstacle {
@@ -43,12 +44,13 @@ class SizeLimits : public std::enable_shared_from_this<SizeLimits> {
   static std::string command_for(std::string_view topic, std::string_view settings);
 
   // Checks the topics whose state is unknown or old. Returns true if a write must wait for that, and only
-  // then calls `done`, on any thread. A topic that had room at its last check never waits.
-  bool waits(client::Sender& sender, const Topics& topics, Done done);
+  // then calls `done`, on any thread. A topic that had room at its last check waits only with `distrusts`.
+  bool waits(client::Sender& sender, const Topics& topics, bool distrusts, Done done);
   // Nullopt if the topic has room, or does not exist.
   std::optional<Obstacle> obstacle(const std::string& topic) const;
-  // Lets the next write wait for a check.
-  void forget(const std::string& topic);
+  // False if the topic is known to have had room ever since this time of now_ms().
+  bool may_have_lacked_room(const std::string& topic, std::int64_t since_ms) const;
+  std::int64_t now_ms() const { return clock_.monotonic_ns() / 1'000'000; }
 
  private:
   struct State {
@@ -66,11 +68,13 @@ class SizeLimits : public std::enable_shared_from_this<SizeLimits> {
   void raise(const Check& check, const Raises& raises);
   void note_failure(const std::string& topic, const client::Error& error, std::string message);
   void note(const std::string& topic, std::optional<Obstacle> obstacle);
-  std::int64_t now_ms() const { return clock_.monotonic_ns() / 1'000'000; }
+  void note_lack(const std::string& topic);
 
   const Clock& clock_;
   mutable Mutex mutex_;
   std::map<std::string, State> states_ GUARDED_BY(mutex_);
+  // When a check has last failed, or found a low limit.
+  std::map<std::string, std::int64_t> lacked_ms_ GUARDED_BY(mutex_);
   OnceASecond warning_;
 };
 

@@ -17,7 +17,6 @@ struct Encryption {
   struct Part {
     std::string_view key;  // empty: the values stay plain
     Result<Buffer, CryptError> batches = {};
-    std::size_t unpacked_bytes = 0;
   };
   std::set<std::string> key_names;  // to which the parts refer
   std::map<RecordsAt, Part> parts;
@@ -59,11 +58,13 @@ class EncryptionFilter final : public Filter {
       for (auto& [at, part] : state.parts) {
         const FoundKey key = part.key.empty() ? FoundKey() : keys.get({std::string(part.key)});
         if (key) part.batches = encryptor.encrypt(at.in(frame), *key);
-        if (key && *key && part.batches) part.unpacked_bytes = encryptor.unpacked_bytes();
       }
       return !encryptor.allowance().is_spent();
     };
-    return !std::exchange(state.has_encrypted, true) && work_.run(context, resume, encrypt);
+    if (!std::exchange(state.has_encrypted, true) && work_.run(context, resume, encrypt)) return true;
+    for (const auto& [at, part] : state.parts)
+      if (!part.key.empty() && part.batches) note_encrypted_size(context, part.batches->size());
+    return false;
   }
 
   void on_request(FilterContext& context, Message& request) override {
@@ -91,7 +92,6 @@ class EncryptionFilter final : public Filter {
           return false;
         }
         auto& batches = part->second.batches;
-        note_encrypted_size(context, topic, partition["index"].number(), part->second.unpacked_bytes);
         if (batches) *payload = Payload::own(std::move(*batches));
         if (!batches) context.refuse_partition(name, partition, refusal_of(batches.error(), topic, *rule));
         return batches.has_value();

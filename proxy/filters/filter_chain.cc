@@ -85,8 +85,8 @@ FilterChain::FilterChain(const std::string& cluster, FilterSettings settings, di
   if (encrypts) {
     keys_ = std::make_shared<KeyRing>(settings_.encryption.keys_file, clock);
     if (earlier != nullptr) inherit_keys(*earlier);
-    filters_.push_back(make_size_filter(settings_, *topics_, clock));
     filters_.push_back(make_encryption_filter(settings_, *topics_, keys_));
+    filters_.push_back(make_size_filter(settings_, *topics_, clock));
     filters_.push_back(make_decryption_filter(settings_, *topics_, keys_));
     filters_.push_back(make_write_count_filter(settings_, *topics_, writes_));
   }

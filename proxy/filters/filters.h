@@ -43,9 +43,9 @@ FilterPtr make_policy_filter(const Policies& policies);
 FilterPtr make_order_filter();
 FilterPtr make_repeat_filter(const Translation& translation, const TopicLookup& topics, const Clock& clock);
 FilterPtr make_validation_filter(const FilterSettings& settings, TopicLookup& topics);
-FilterPtr make_size_filter(const FilterSettings& settings, TopicLookup& topics, const Clock& clock);
 FilterPtr make_encryption_filter(const FilterSettings& settings, TopicLookup& topics,
                                  std::shared_ptr<KeyRing> ring);
+FilterPtr make_size_filter(const FilterSettings& settings, TopicLookup& topics, const Clock& clock);
 FilterPtr make_decryption_filter(const FilterSettings& settings, TopicLookup& topics,
                                  std::shared_ptr<KeyRing> ring);
 FilterPtr make_creation_filter(const AccessRules& rules, const Policies& policies, TopicLookup& topics);
@@ -62,9 +62,8 @@ std::optional<Refusal> access_refusal(const AccessRules& rules, const FilterCont
                                       std::string_view name);
 // Tells the order filter that the batch of this partition in Produce is refused, and will be repeated.
 void await_batch(FilterContext& context, const Name& topic, const Field& partition);
-// Gives the size filter the size of an encrypted batch without compression. `topic` is the upstream's name.
-void note_encrypted_size(FilterContext& context, const std::string& topic, std::int64_t partition,
-                         std::size_t bytes);
+// Gives the size filter the size of a batch in a request that still waits.
+void note_encrypted_size(FilterContext& context, std::size_t bytes);
 // Whether a connection needs the order filter, even if no rule is left.
 bool awaits_batch(Notes& lasting_notes);
 // Requests that only brokers may send, although their APIs are for clients, too.

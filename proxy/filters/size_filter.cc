@@ -1,7 +1,7 @@
 // Lets writes pass only to encrypted topics that have room for full batches, and creates topics with that
 // room.
+#include <algorithm>
 #include <bit>
-#include <map>
 #include <utility>
 
 #include "common/logging.h"
@@ -21,10 +21,9 @@ const Logger size_filter_logger("proxy.Encryption");
 
 // The state of one request.
 struct Sizes {
-  bool has_written = false;       // to an encrypted topic
-  bool default_suffices = false;  // the brokers' message.max.bytes
-  // The batches that exceed SizeLimits::kMinBytes, by topic and partition.
-  std::map<std::pair<std::string, std::int64_t>, std::size_t> large;
+  bool default_suffices = false;        // the brokers' message.max.bytes
+  std::size_t largest_batch = 0;        // encrypted
+  std::optional<std::int64_t> sent_ms;  // of a write to an encrypted topic
 };
 
 bool sets_batch_limit(const Field& topic) {
@@ -32,6 +31,11 @@ bool sets_batch_limit(const Field& topic) {
   topic["configs"].for_each(
       [&](const Field& one) { is_set |= one["name"].view() == SizeLimits::kBatchSetting; });
   return is_set;
+}
+
+bool is_too_large(const Field& answer) {
+  const auto code = static_cast<ErrorCode>(answer["error_code"].number());
+  return code == ErrorCode::kMessageTooLarge || code == ErrorCode::kRecordListTooLarge;
 }
 
 // Call it before a lookup begins. The function ends the wait.
@@ -56,15 +60,24 @@ class SizeFilter final : public Filter {
   }
 
   bool waits(FilterContext& context, Message& message, const Resume& resume) override {
-    client::Sender* const sender = message.is_request ? topics_.own_client() : nullptr;
+    constexpr std::size_t kFitsByDefault = 1'000'000;
+    client::Sender* const sender = topics_.own_client();
     if (sender == nullptr) return false;
     if (context.api == ApiKey::kCreateTopics) return finds_default(*sender, context, message, resume);
-    SizeLimits::Topics written;
-    visit_encrypted(context, message, [&](const Name&, const std::string& topic, const EncryptRule&) {
-      written.insert(topic);
+    SizeLimits::Topics topics;
+    visit_encrypted(context, message, [&](const Name& name, const std::string& topic, const EncryptRule&) {
+      if (message.is_request) topics.insert(topic);
+      name.item["partition_responses"].for_each([&](const Field& answer) {
+        if (is_too_large(answer)) topics.insert(topic);
+      });
       return Fate::kStays;
     });
-    if (limits_->waits(*sender, written, begin_wait(context, resume))) return true;
+    if (topics.empty()) return false;
+    // A limit can change after its check, as when a topic is created again. A refusal shows that, except with
+    // acks=0.
+    const bool distrusts = !message.is_request || (message["acks"].number() == 0 &&
+                                                   context.notes.get<Sizes>().largest_batch > kFitsByDefault);
+    if (limits_->waits(*sender, topics, distrusts, begin_wait(context, resume))) return true;
     return context.is_waiting = false;
   }
 
@@ -80,14 +93,13 @@ class SizeFilter final : public Filter {
 
   bool wants_response(FilterContext& context) override {
     const Sizes* const sizes = context.api == ApiKey::kProduce ? context.notes.find<Sizes>() : nullptr;
-    return sizes != nullptr && sizes->has_written;
+    return sizes != nullptr && sizes->sent_ms;
   }
 
   void on_response(FilterContext& context, Message& response) override {
     visit_encrypted(context, response, [&](const Name& name, const std::string& topic, const EncryptRule&) {
       name.item["partition_responses"].for_each([&](const Field& answer) {
-        const auto code = static_cast<ErrorCode>(answer["error_code"].number());
-        if (code != ErrorCode::kMessageTooLarge && code != ErrorCode::kRecordListTooLarge) return;
+        if (!is_too_large(answer)) return;
         explain_refusal(context, topic, answer);
         response.is_changed = true;
       });
@@ -114,7 +126,7 @@ class SizeFilter final : public Filter {
              const EncryptRule& rule) const {
     const auto obstacle = limits_->obstacle(topic);
     if (!obstacle) {
-      context.notes.get<Sizes>().has_written = true;
+      context.notes.get<Sizes>().sent_ms = limits_->now_ms();
       return Fate::kStays;
     }
     if (obstacle->may_pass)
@@ -127,20 +139,23 @@ class SizeFilter final : public Filter {
                .name = topic});
   }
 
-  // A batch of ordinary size is refused only if the limit has changed since its check. Then the producer
-  // repeats the batch, and the proxy checks the limit before.
+  // The limit has just been checked again. If it was too low, the producer repeats the batch.
   void explain_refusal(FilterContext& context, const std::string& topic, const Field& answer) {
-    const auto& large = context.notes.get<Sizes>().large;
-    const auto batch = large.find({topic, answer["index"].number()});
-    if (batch == large.end()) {
-      limits_->forget(topic);
+    const Sizes& sizes = context.notes.get<Sizes>();
+    if (limits_->may_have_lacked_room(topic, sizes.sent_ms.value_or(0))) {
       answer["error_code"].set(protocol::wire(ErrorCode::kNotEnoughReplicas));
       return answer["error_message"].set("The size limit of the encrypted topic has changed.");
     }
+    const bool is_of_segment =
+        answer["error_code"].number() == protocol::wire(ErrorCode::kRecordListTooLarge);
+    // A broker that changes the compression needs more than the proxy has sent.
+    const std::size_t advised =
+        std::bit_ceil(std::max<std::size_t>(sizes.largest_batch, SizeLimits::kMinBytes + 1));
     const std::string text = concat(
-        "A batch for ", topic, " needs ", batch->second,
-        " bytes after its encryption. Send smaller batches, or run: ",
-        SizeLimits::command_for(topic, concat(SizeLimits::kBatchSetting, "=", std::bit_ceil(batch->second))));
+        "A batch for ", topic, " is too large after its encryption. Send smaller batches, or run: ",
+        SizeLimits::command_for(
+            topic,
+            concat(is_of_segment ? SizeLimits::kSegmentSetting : SizeLimits::kBatchSetting, "=", advised)));
     if (warning_.is_due()) size_filter_logger.warn(text);
     answer["error_message"].set(text);
   }
@@ -195,10 +210,9 @@ class SizeFilter final : public Filter {
 
 }  // namespace
 
-void note_encrypted_size(FilterContext& context, const std::string& topic, std::int64_t partition,
-                         std::size_t bytes) {
-  if (std::cmp_greater(bytes, SizeLimits::kMinBytes))
-    context.notes.get<Sizes>().large[{topic, partition}] = bytes;
+void note_encrypted_size(FilterContext& context, std::size_t bytes) {
+  std::size_t& largest = context.notes.get<Sizes>().largest_batch;
+  largest = std::max(largest, bytes);
 }
 
 FilterPtr make_size_filter(const FilterSettings& settings, TopicLookup& topics, const Clock& clock) {

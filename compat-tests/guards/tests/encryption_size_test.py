@@ -20,7 +20,8 @@ from harness.waiting import wait
 from harness.wire import Connection, User
 
 pytestmark = pytest.mark.xdist_group("encryption-size")
-TOO_LARGE, NOT_ENOUGH_REPLICAS, POLICY_VIOLATION, OUT_OF_ORDER, INVALID_RECORD = 10, 19, 44, 45, 87
+TOO_LARGE, RECORD_LIST_TOO_LARGE, NOT_ENOUGH_REPLICAS = 10, 18, 19
+POLICY_VIOLATION, OUT_OF_ORDER, INVALID_RECORD = 44, 45, 87
 WRITE, DESCRIBE_CONFIGS, TOPIC, TRANSACTIONAL = 4, 10, 2, 16
 LIMIT, ROOM = "max.message.bytes", 8 << 20
 SMALL = {LIMIT: "2000"}  # 100 short records fit only without encryption
@@ -92,9 +93,9 @@ def value_of(client, topic, key=LIMIT):
     return int(succeed(client, "DescribeConfigs", {"Resources": [wanted]})["Results"][0]["Configs"][0]["Value"])
 
 
-def set_limit(client, topic, limit):
-    succeed(client, "IncrementalAlterConfigs", setting(TOPIC, topic, LIMIT, str(limit)))
-    wait("the limit is set", lambda: value_of(client, topic) == limit)
+def set_limit(client, topic, limit, key=LIMIT):
+    succeed(client, "IncrementalAlterConfigs", setting(TOPIC, topic, key, str(limit)))
+    wait("the limit is set", lambda: value_of(client, topic, key) == limit)
 
 
 def new_producer(client):
@@ -186,6 +187,15 @@ def test_a_lowered_limit_costs_a_retry(proxy, client, direct, name):
     assert stored(proxy, name) == numbers(0, 101)
 
 
+def test_a_full_batch_without_acks_reaches_a_topic_that_was_created_again(proxy, client, direct, name):
+    create(client, name)
+    assert produce(client, name, numbered(0, 1)) == [(0, 0)]
+    succeed(direct, "DeleteTopics", {"TopicNames": [name], "TimeoutMs": 30_000}, 4)
+    wait("it is created again", lambda: not create(direct, name)["ErrorCode"])
+    client.send(frame("Produce", 9, writing(name, numbered(0, 9000), acks=0), "test"))
+    wait("all are stored", lambda: stored(proxy, name) == numbers(0, 9000))
+
+
 def test_small_writes_notice_a_lowered_limit(client, direct, name):
     create(client, name)
     assert produce(client, name, numbered(0, 1)) == [(0, 0)]
@@ -195,13 +205,14 @@ def test_small_writes_notice_a_lowered_limit(client, direct, name):
 
 @pytest.mark.quick
 def test_a_batch_above_the_limit_gets_the_command(proxy, client, direct, name):
-    create(client, name)
-    send(client, name, batch_of(ROOM - 100))
-    refused = answer(client)
-    assert refused["ErrorCode"] == TOO_LARGE
-    assert refused["ErrorMessage"].endswith(f"--topic {name} --add-config {LIMIT}={2 * ROOM}")
-    wait("it is logged", lambda: refused["ErrorMessage"] in proxy.log())
-    set_limit(direct, name, 2 * ROOM)
+    create(client, name, configs={"segment.bytes": str(ROOM)})
+    for key, code in ((LIMIT, TOO_LARGE), ("segment.bytes", RECORD_LIST_TOO_LARGE)):
+        send(client, name, batch_of(ROOM - 100))
+        refused = answer(client)
+        assert refused["ErrorCode"] == code
+        assert refused["ErrorMessage"].endswith(f"--topic {name} --add-config {key}={2 * ROOM}")
+        set_limit(direct, name, 2 * ROOM, key)
+    assert f"--topic {name} --add-config {LIMIT}=" in proxy.log()
     assert produce(client, name, batch_of(ROOM - 100)) == [(0, 0)]
 
 
