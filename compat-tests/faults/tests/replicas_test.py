@@ -158,6 +158,9 @@ def test_deleted_records_stay_deleted_after_a_kill_of_all_nodes(new_cluster):
     cluster.create("orders", [1, 2, 3])
     cluster.write("orders", 100)
     requests.delete_records(cluster.leader("orders").address, "orders", 70)
+    # A controller that saw the others die would make the leader eligible, and then wait for it.
+    for node in cluster.nodes:
+        node.pause()
     for node in cluster.nodes:
         node.kill()
     # The former leader stays down, so the followers must have stored the new start.
