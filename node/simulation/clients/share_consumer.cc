@@ -75,6 +75,7 @@ class ShareConsumer final : public Workload {
   }
 
   void finish() override {
+    loses_answers_ = false;  // Otherwise a long backlog takes more time than the check of progress allows.
     do step();
     while (std::exchange(has_received_, false));
     for (std::int64_t offset = history_.ledger(client_.any_partition(kQueue)).end() - 1; offset >= 0;
@@ -119,7 +120,7 @@ class ShareConsumer final : public Workload {
     const auto response =
         client_.ask<protocol::ShareGroupHeartbeatResponse>(client_.coordinator(kShareGroup), request, 1);
     epoch_ = request.member_epoch;
-    maybe_lose_answer();
+    if (loses_answers_) maybe_lose_answer();
     epoch_ = response.member_epoch;
     was_assigned_ |= response.assignment && !response.assignment->topic_partitions.empty();
     // Until then, the group may initialize the partition's state again.
@@ -158,6 +159,7 @@ class ShareConsumer final : public Workload {
   }
 
   std::int32_t epoch_ = 0;
+  bool loses_answers_ = true;
   bool was_reset_ = false;
   bool was_assigned_ = false;
   bool has_received_ = false;
