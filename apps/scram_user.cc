@@ -8,6 +8,7 @@
 #include <iostream>
 
 #include "apps/command_line.h"
+#include "common/encoding/text_encoding.h"
 #include "proxy/login/scram_users.h"
 
 namespace barnabas::apps {
@@ -39,7 +40,12 @@ int print_scram_user(std::span<const std::string> words) {
     std::fprintf(stderr, "%s needs the name of a user after it, and nothing else\n", kScramUserOption);
     return kBadUsage;
   }
-  const std::string password = read_password();
+  const auto text = text_of_file(read_password());
+  if (!text) {
+    std::fprintf(stderr, "The password %s.\n", text.error().c_str());
+    return kBadUsage;
+  }
+  const std::string password = text->substr(0, text->size() - text->ends_with('\r'));
   if (password.empty()) {
     std::fputs("The password is missing: it is read from the standard input.\n", stderr);
     return kBadUsage;

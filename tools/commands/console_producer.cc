@@ -124,7 +124,7 @@ void write_lines(const Options& options, const Properties& reading) {
       print(">");
       std::fflush(stdout);
     }
-    const auto line = lines.next();
+    const auto line = lines.next_text();
     if (!line) return;
     OutgoingRecord record = parser.parse(*line);
     if (keys && record.key) record.key = keys->encode(*record.key);

@@ -5,7 +5,9 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
+#include "common/encoding/text_encoding.h"
 #include "common/strings/text.h"
 #include "tools/framework/property_options.h"
 #include "tools/framework/stop_signal.h"
@@ -55,6 +57,17 @@ std::optional<std::string> LineSource::next() {
     start_ = buffer_.size();
     return buffer_.substr(buffer_.size() - searched);
   }
+}
+
+std::optional<std::string> LineSource::next_text() {
+  auto line = next();
+  if (!line) return line;
+  if (std::exchange(is_first_, false) && (line->starts_with("\xff\xfe") || line->starts_with("\xfe\xff")))
+    throw Failure("java.io.IOException", "The input is UTF-16; save it as UTF-8");
+  if (!line->starts_with("\xef\xbb\xbf")) return line;  // All other bytes are data.
+  auto text = text_of_file(std::move(*line));
+  if (!text) throw Failure("java.io.IOException", "The input " + text.error());
+  return std::move(*text);
 }
 
 LineParser::LineParser(const Properties& properties)

@@ -18,6 +18,9 @@ class LineSource {
   // Nullopt at the end, and after a signal to stop. Waits for input. Throws Failure if it cannot be read, or
   // for a line over 256 MiB.
   std::optional<std::string> next();
+  // The same without the byte order mark that editors put before the text of a file. Throws Failure for
+  // UTF-16.
+  std::optional<std::string> next_text();
 
  private:
   bool fill();
@@ -25,6 +28,7 @@ class LineSource {
   const int fd_;
   std::string buffer_;
   std::size_t start_ = 0;
+  bool is_first_ = true;
   bool skips_newline_ = false;  // the last line has ended with \r
 };
 

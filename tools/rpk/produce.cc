@@ -2,7 +2,6 @@
 #include <unistd.h>
 #include <algorithm>
 
-#include "common/encoding/text_encoding.h"
 #include "tools/admin/topics.h"
 #include "tools/clients/producer_settings.h"
 #include "tools/console/line_reader.h"
@@ -27,16 +26,6 @@ void parse_line(std::string_view line, const Format& format, OutgoingRecord& rec
     if (field != '\0') (field == 'k' ? record.key : record.value) = line.substr(0, end);
     line.remove_prefix(end + text.size());
   }
-}
-
-// Editors put a byte order mark before the text of a file. All other bytes are data.
-std::string without_file_mark(std::string line, bool is_first) {
-  if (is_first && (line.starts_with("\xff\xfe") || line.starts_with("\xfe\xff")))
-    refuse("the input is UTF-16; save it as UTF-8");
-  if (!line.starts_with("\xef\xbb\xbf")) return line;
-  auto text = text_of_file(std::move(line));
-  if (!text) refuse("the input " + text.error());
-  return std::move(*text);
 }
 
 OutgoingRecord record_of_flags(const Call& call) {
@@ -173,8 +162,7 @@ int topic_produce(const Call& call) {
   };
   LineSource lines(STDIN_FILENO);
   try {
-    for (bool is_first = true; auto line = lines.next(); is_first = false) {
-      if (call.is_own()) line = without_file_mark(std::move(*line), is_first);
+    while (const auto line = call.is_own() ? lines.next_text() : lines.next()) {
       OutgoingRecord record = common;
       parse_line(*line, input, record);
       if (record.value == "" && call.is_on("tombstone")) record.value.reset();

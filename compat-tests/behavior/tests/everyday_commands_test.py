@@ -80,6 +80,11 @@ def test_a_byte_order_mark_is_no_part_of_a_key():
     assert [(one["key"], one["value"]) for one in records()] == [("a", "1"), ("b", "\ufeff")]
 
 
+def test_the_console_producer_stores_no_byte_order_mark(broker):
+    output(f"console-producer --bootstrap-server {broker.address} --topic orders", "\ufeffa\r\n")
+    assert [one["value"] for one in records()] == ["a"]
+
+
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_offsets_from_a_spreadsheet_keep_their_first_row(broker, tmp_path, encoding):
     for partition in (0, 1):

@@ -99,7 +99,7 @@ def test_plain(stage):
 
 
 def test_scram(stage):
-    printed = run(PROGRAM, "proxy", "--scram-user", "carol", stdin="new secret\n")
+    printed = run(PROGRAM, "proxy", "--scram-user", "carol", stdin="\ufeffnew secret\r\n")
     users = dict(line.partition("=")[::2] for line in printed.splitlines())
     with stage.proxy("scram", {"sasl.enabled.mechanisms": "SCRAM-SHA-256,SCRAM-SHA-512", **users}) as proxy:
         for mechanism in ("SCRAM-SHA-256", "SCRAM-SHA-512"):
