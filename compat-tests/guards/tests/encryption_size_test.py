@@ -90,7 +90,8 @@ def produce(client, topic, *batches):
 
 def value_of(client, topic, key=LIMIT):
     wanted = {"ResourceType": TOPIC, "ResourceName": topic, "ConfigurationKeys": [key]}
-    return int(succeed(client, "DescribeConfigs", {"Resources": [wanted]})["Results"][0]["Configs"][0]["Value"])
+    (result,) = succeed(client, "DescribeConfigs", {"Resources": [wanted]})["Results"]
+    return int(result["Configs"][0]["Value"])
 
 
 def set_limit(client, topic, limit, key=LIMIT):
@@ -131,8 +132,25 @@ def test_full_batches_are_stored_once_and_in_order(proxy, direct, name, settings
     wait("all are stored", lambda: stored(proxy, name) == values)
 
 
+def test_full_batches_after_an_outage_get_true_offsets(options, start, name, tmp_path, stack):
+    upstream = stack.enter_context(broker_kind(options.peer)(tmp_path / "broker", {}))
+    proxy = start("first", upstream=upstream)
+    values, reports = [b"%090d" % number for number in range(40_000)], []
+    producer = Producer({"bootstrap.servers": proxy.address, "enable.idempotence": True})
+    for number, value in enumerate(values):
+        producer.produce(name, value, on_delivery=lambda error, one: reports.append(error or one.offset()))
+        if number == 0:
+            assert producer.flush(30) == 0
+            upstream.kill()
+    upstream.start()
+    assert producer.flush(90) == 0
+    assert reports == list(range(len(values)))
+    assert stored(proxy, name) == values
+
+
 @pytest.mark.quick
-@pytest.mark.parametrize(("configs", "limit"), [({}, ROOM), (SMALL, ROOM), ({LIMIT: str(2 * ROOM)}, 2 * ROOM)])
+@pytest.mark.parametrize(("configs", "limit"),
+                         [({}, ROOM), (SMALL, ROOM), ({LIMIT: str(2 * ROOM)}, 2 * ROOM)])
 def test_a_new_topic_gets_room(client, direct, name, configs, limit):
     assert not create(client, name, configs=configs)["ErrorCode"]
     assert value_of(direct, name) == limit
@@ -140,8 +158,8 @@ def test_a_new_topic_gets_room(client, direct, name, configs, limit):
 
 
 def test_a_larger_default_stays(options, start, name, tmp_path, stack):
-    upstream = stack.enter_context(broker_kind(options.peer)(tmp_path / "broker", {"message.max.bytes": 3 * ROOM}))
-    with Connection(start("first", upstream=upstream).address) as client:
+    upstream = broker_kind(options.peer)(tmp_path / "broker", {"message.max.bytes": 3 * ROOM})
+    with Connection(start("first", upstream=stack.enter_context(upstream)).address) as client:
         create(client, name)
         assert produce(client, name, batch_of(2 * ROOM)) == [(0, 0)]
         assert value_of(client, name) == 3 * ROOM
@@ -315,8 +333,8 @@ def test_a_missing_right_refuses_the_first_write(start, name, tmp_path, stack):
     upstream = stack.enter_context(broker_kind(False)(tmp_path / "broker", settings))
     direct = stack.enter_context(Connection(upstream.address))
     create(direct, name)
-    rule = {"ResourceType": TOPIC, "ResourceName": name, "ResourcePatternType": 3, "Principal": "User:ANONYMOUS",
-            "Host": "*", "PermissionType": 3}
+    rule = {"ResourceType": TOPIC, "ResourceName": name, "ResourcePatternType": 3,
+            "Principal": "User:ANONYMOUS", "Host": "*", "PermissionType": 3}
     succeed(direct, "CreateAcls", {"Creations": [{**rule, "Operation": WRITE}]})
     wait("reading is forbidden", lambda: fetch(direct, name)[0][0])
     proxy = start("first", upstream=upstream)
@@ -332,8 +350,8 @@ def test_a_missing_right_refuses_the_first_write(start, name, tmp_path, stack):
     succeed(direct, "CreateAcls", {"Creations": [{**rule, "Operation": DESCRIBE_CONFIGS}]})
     wait("the command is named", lambda: is_refused_with(f"--topic {name} --add-config {LIMIT}={ROOM}"))
     succeed(direct, "DeleteAcls", {"Filters": [{
-        "ResourceTypeFilter": TOPIC, "ResourceNameFilter": name, "PatternTypeFilter": 3, "PrincipalFilter": None,
-        "HostFilter": None, "Operation": 1, "PermissionType": 1}]})
+        "ResourceTypeFilter": TOPIC, "ResourceNameFilter": name, "PatternTypeFilter": 3,
+        "PrincipalFilter": None, "HostFilter": None, "Operation": 1, "PermissionType": 1}]})
     wait("the write passes", lambda: produce(client, name, numbered(0, 9000)) == [(0, 0)])
 
 

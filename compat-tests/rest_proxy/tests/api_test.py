@@ -33,7 +33,8 @@ def proxies(service):
         return
     with contextlib.ExitStack() as stack:
         registry = stack.enter_context(Registry(service.folder / "registry", service))
-        proxy = stack.enter_context(RestProxy(service.folder / "rest", service, ["--schema-registry", registry.url]))
+        arguments = ["--schema-registry", registry.url]
+        proxy = stack.enter_context(RestProxy(service.folder / "rest", service, arguments))
         yield [Rest(proxy.url)]
     assert proxy.process.returncode == 0
 
