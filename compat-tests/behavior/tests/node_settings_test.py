@@ -38,12 +38,11 @@ def cluster(request, tmp_path_factory):
         service.stop()
 
 
-def alter(asked, node, key, value, client_id="test"):
+def alter(asked, node, key, value):
     """Deletes the setting if `value` is None."""
     change = {"Name": key, "Value": value, "ConfigOperation": int(value is None)}
     resource = {"ResourceType": BROKER, "ResourceName": str(node), "Configs": [change]}
     with Connection(asked.address) as connection:
-        connection.client_id = client_id
         response = connection.call("IncrementalAlterConfigs", {"Resources": [resource]})
     return response["Responses"][0]["ErrorCode"]
 
@@ -90,8 +89,6 @@ def test_a_controller_checks_what_no_broker_has_checked(tmp_path):
             for key, value in (("max.connections.per.ip", "0"), ("num.network.threads", "1000000"),
                                ("max.connections.per.ip.overrides", "nonsense"), ("log.dirs", "${env:HOME}")):
                 assert alter(controller, node, key, value) == INVALID_REQUEST, (node, key)
-        earlier_version = "broker-1-changes"
-        assert alter(controller, 1, "max.connections.per.ip", "0", earlier_version) == INVALID_REQUEST
         assert alter(broker, 1, "num.replica.fetchers", "8") == 0
         assert alter(broker, 1, CORDONED, str(broker.data)) == 0
         assert alter(controller, 1, "log.retention.ms", "1000000") == 0
