@@ -116,7 +116,8 @@ bool InSyncReplicas::is_followed(FetchesSince& fetches, std::int64_t now_ms, std
     ++silent;
     may_lead |= counts(follower.broker) || is_short_of(min_in_sync);
   }
-  return !may_lead || silent < required(min_in_sync, followers_.size() + 1);
+  // A reassignment may have ended meanwhile, and then fewer replicas suffice.
+  return !may_lead || silent < required(min_in_sync, followers_.size() + 1 - removing_.size());
 }
 
 bool InSyncReplicas::has_enough_complete(std::int32_t min_in_sync) const {

@@ -95,6 +95,17 @@ TEST_F(InSyncReplicasTest, ANewLeaderAwaitsOnlyTheFollowersInSync) {
   EXPECT_FALSE(replicas.awaits_follower());
 }
 
+TEST_F(InSyncReplicasTest, TheOnlyTargetOfAMoveMayHaveCommittedAlone) {
+  controller::PartitionImage moving = image_of({1, 2, 3}, 8);
+  moving.removing_replicas = {1, 2};
+  replicas.update(moving, now);
+  FetchesSince asked{now++};
+  for (int round = 0; round < 3; ++round, ++now) {
+    fetch(2, 110);
+    EXPECT_FALSE(replicas.is_followed(asked, now, 2));
+  }
+}
+
 TEST_F(InSyncReplicasTest, OnlyLaterFetchesRuleOutASuccessor) {
   fetch(2, 110);
   fetch(3, 110);
