@@ -279,7 +279,7 @@ StorageResult<void> LogPatch::set_aside_dropped() {
 
 StorageResult<void> LogPatch::do_without(std::int64_t until, bool infers_markers) {
   if (has_own_here() && !is_filler(*own_)) return add(*own_, own_->leader_epoch());
-  const std::int64_t end = std::clamp(until, offset_ + 1, std::min(own_change(), offset_ + INT32_MAX));
+  std::int64_t end = std::clamp(until, offset_ + 1, std::min(own_change(), offset_ + INT32_MAX));
   if (!lacks_records()) {
     offset_ = end;
     return {};
@@ -291,6 +291,8 @@ StorageResult<void> LogPatch::do_without(std::int64_t until, bool infers_markers
     for (const std::int64_t producer : unknown_) rewrite_->content.unknown.insert({offset_, producer});
   }
   const std::int32_t epoch = epochs_.epoch_of(offset_).value_or(-1);
+  // As in a salvage, a filler ends with its epoch.
+  if (epoch >= 0) end = std::clamp(epochs_.end_offset_for(epoch, end).end_offset, offset_ + 1, end);
   const Buffer filler = filler_batch(offset_, end, epoch);
   return add(records::BatchView(filler), epoch);
 }

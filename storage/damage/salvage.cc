@@ -246,7 +246,10 @@ class Salvager {
       if (auto done = add_marker(from, {producer, plan_.lost_no_abort}, epoch); !done) return done;
     }
     while (from < to) {
-      const std::int64_t end = from < plan_.split_offset ? std::min(to, plan_.split_offset) : to;
+      std::int64_t end = from < plan_.split_offset ? std::min(to, plan_.split_offset) : to;
+      // A copy takes its epochs from the batches, and would differ from this log after a filler across two.
+      if (const auto epoch = plan_.epochs.epoch_of(from))
+        end = std::clamp(plan_.epochs.end_offset_for(*epoch, end).end_offset, from + 1, end);
       const std::int64_t next =
           from + std::min<std::int64_t>(end - from, std::numeric_limits<std::int32_t>::max());
       if (auto done = add(filler_batch(from, next, epoch_at(from))); !done) return done;

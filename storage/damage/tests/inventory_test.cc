@@ -67,6 +67,19 @@ class InventoriedLog : public ::testing::Test {
   std::shared_ptr<Log> log = harness.open().value();
 };
 
+TEST_F(InventoriedLog, NoFillerSpansTwoEpochs) {
+  for (const std::int32_t epoch : {0, 0, 1, 1}) add(epoch);
+  for (const std::size_t batch : {1U, 2U}) change(batch, records::kBatchHeaderBytes + 1, 0x55);
+  ASSERT_TRUE(check_records(*log, 0, INT64_MAX));
+  ASSERT_TRUE(LogRepair(*log).give_up().value());
+  const Buffer bytes = files.content(harness.directory + "/" + offset_name(0) + ".log").value();
+  std::vector<std::pair<std::int64_t, std::int32_t>> fillers;
+  records::BatchSplitter splitter(bytes);
+  for (records::BatchView batch; splitter.next(batch) == records::SplitOutcome::kBatch;)
+    if (is_filler(batch)) fillers.emplace_back(batch.base_offset(), batch.leader_epoch());
+  EXPECT_EQ(fillers, (decltype(fillers){{1, 0}, {2, 1}}));
+}
+
 TEST_F(InventoriedLog, DeletedRecordsStayDeleted) {
   for (int i = 0; i < 4; ++i) add(0);
   ASSERT_TRUE(log->flusher().flush() && log->delete_records_before(3) && log->inventory().store());
