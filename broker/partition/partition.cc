@@ -480,7 +480,7 @@ std::optional<controller::LeaderlessLog> Partition::leaderless_log() const {
 }
 
 Partition::Position Partition::position() const {
-  Position now{log_->log_end_offset(), log_->leader_epochs().latest(), log_->log_start_offset()};
+  Position now{log_->log_end_offset(), log_->leader_epochs().latest(), log_->inventory().stored_log_start()};
   // The leader sends no consumer here for the records before it.
   if (const auto damage = storage::lacks_only_oldest(*log_) ? log_->damage() : std::nullopt)
     now.log_start_offset = std::max(now.log_start_offset, damage->to);
@@ -576,7 +576,7 @@ storage::StorageResult<void> Partition::cut_damage() {
 Result<void, AppendRefusal> Partition::follow_start(std::int32_t leader_epoch, std::int64_t start) {
   return as_follower(leader_epoch, [&]() -> storage::StorageResult<void> {
     start = std::min(start, log_->log_end_offset());
-    if (start <= log_->log_start_offset() || !can_copy()) return {};
+    if (start <= log_->inventory().stored_log_start() || !can_copy()) return {};
     log_->raise_high_watermark(start);
     if (auto deleted = log_->delete_records_before(start); !deleted) return std::unexpected(deleted.error());
     return log_->inventory().store();

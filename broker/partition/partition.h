@@ -197,8 +197,8 @@ class Partition {
   // Where the next fetch from the leader begins.
   struct Position {
     std::int64_t offset = 0;
-    std::int32_t last_epoch = -1;  // of the record before it
-    std::int64_t log_start_offset = 0;
+    std::int32_t last_epoch = -1;       // of the record before it
+    std::int64_t log_start_offset = 0;  // It confirms deletions, so it is the one on disk.
     bool operator==(const Position&) const = default;
   };
   Position position() const;

@@ -46,22 +46,15 @@ std::int64_t end_for_epoch(const storage::Log& log, std::int32_t leader_epoch) {
   return log.log_end_offset();
 }
 
-// The next fetch confirms a deletion. A first batch that begins before the start has lowered the stored
-// start.
-bool has_moved_start(const storage::Log& log, const Partition::Copied& copied, std::int64_t start_before) {
-  return log.log_start_offset() > start_before ||
-         (start_before > 0 && copied.fetch_offset == start_before && !copied.records.empty());
-}
-
-bool needs_sync(const Partition& partition, const Partition::Copied& copied, std::int64_t start_before) {
-  return has_moved_start(partition.log(), copied, start_before) ||
+bool needs_sync(const Partition& partition, const Partition::Copied& copied) {
+  return !partition.log().inventory().is_start_stored() ||
          (!copied.records.empty() && !partition.is_durable(partition.log().log_end_offset()));
 }
 
-// A failure takes the log offline, or leaves the start to the next checkpoint.
-void sync_copy(Partition& partition, const Partition::Copied& copied, std::int64_t start_before) {
+// A failure takes the log offline, or leaves the start to ReplicaFetcher::ask_starts().
+void sync_copy(Partition& partition) {
   storage::Log& log = partition.log();
-  if (has_moved_start(log, copied, start_before)) (void)log.inventory().store();
+  if (!log.inventory().is_start_stored()) (void)log.inventory().store();
   if (!partition.is_durable(log.log_end_offset())) (void)log.journal().commit();
 }
 
@@ -182,7 +175,8 @@ bool ReplicaFetcher::update_wanted(const ReplicaKey& key, Time now) {
   if (is_report) source->next_report = now + kReportInterval;
   // The quota can hold back a replica that is behind at any time.
   return source != nullptr &&
-         (!records || is_report || (!source->is_caught_up && source->partition->is_throttled_follower()));
+         (!records || is_report || records->log_start_offset < source->partition->log().log_start_offset() ||
+          (!source->is_caught_up && source->partition->is_throttled_follower()));
 }
 
 // Looks at each partition once, because a second look would withdraw a report.
@@ -217,7 +211,7 @@ void ReplicaFetcher::fetch() {
   if (busy_ || stopped_ || sources_.empty()) return;
   const Time now = time();
   update_session(now);
-  if (now >= next_starts_) ask_starts_for_full(now);
+  if (now >= next_starts_) ask_starts(now);
   if (session_.wanted().empty()) return fetch_after(environment_.is_aside ? kHurry : kFirstPause);
   protocol::FetchRequest request;
   request.replica_state.replica_id = settings_.broker_id;
@@ -356,20 +350,17 @@ void ReplicaFetcher::copy(Source& source, std::int64_t offset,
   copied.fetch_offset = offset;
   copied.may_lower_epoch = source.lowers_epoch_from && time() >= *source.lowers_epoch_from;
   copied.waiting = storage::Waiting::kRefused;
-  const std::int64_t start_before = partition->log().log_start_offset();
   const auto done = partition->copy(epoch, copied);
   if (done || done.error().needs == nullptr) {
     note_copy(source, copied, done);
-    if (done && needs_sync(*partition, copied, start_before))
-      work.emplace_back([partition, copied, start_before] { sync_copy(*partition, copied, start_before); });
+    if (done && needs_sync(*partition, copied)) work.emplace_back([partition] { sync_copy(*partition); });
     return;
   }
   copied.waiting = storage::Waiting::kAllowed;
   // `records` keeps the bytes of `copied`.
-  work.emplace_back([self = shared_from_this(), partition, epoch, copied, start_before,
-                     records = data.records] {
+  work.emplace_back([self = shared_from_this(), partition, epoch, copied, records = data.records] {
     auto late = partition->copy(epoch, copied);
-    if (late) sync_copy(*partition, copied, start_before);
+    if (late) sync_copy(*partition);
     self->environment_.loop->post([self, key = key_of(*partition), epoch, copied, late = std::move(late)] {
       self->due_.insert(key);
       const auto found = self->sources_.find(key);
@@ -425,23 +416,26 @@ void ReplicaFetcher::ask_offset(const Source& source, std::int64_t timestamp,
       });
 }
 
-void ReplicaFetcher::ask_starts_for_full(Time now) {
-  std::map<TopicPartition, Source> full;
-  for (const ReplicaKey& key : due_)
-    if (const Source& source = sources_.at(key); source.partition->log().folder().lacks_space())
-      full.emplace(source.partition->name(), source);
-  next_starts_ = full.empty() ? now + kStartsInterval : Time::max();
-  if (full.empty()) return;
+void ReplicaFetcher::ask_starts(Time now) {
+  std::map<TopicPartition, Source> asked;
+  for (const ReplicaKey& key : due_) {
+    const Source& source = sources_.at(key);
+    const storage::Log& log = source.partition->log();
+    if (log.folder().lacks_space() || !log.inventory().is_start_stored())
+      asked.emplace(source.partition->name(), source);
+  }
+  next_starts_ = asked.empty() ? now + kStartsInterval : Time::max();
+  if (asked.empty()) return;
   protocol::ListOffsetsRequest request;
   request.replica_id = settings_.broker_id;
-  for (const auto& [name, source] : full) add_question(request, name, source.leader_epoch, kAskEarliest);
+  for (const auto& [name, source] : asked) add_question(request, name, source.leader_epoch, kAskEarliest);
   environment_.peers.send<protocol::ListOffsetsResponse>(
       leader_, std::move(request), {.timeout = settings_.timeout},
-      [self = shared_from_this(), full](Result<protocol::ListOffsetsResponse, client::Error> response) {
+      [self = shared_from_this(), asked](Result<protocol::ListOffsetsResponse, client::Error> response) {
         if (self->stopped_) return;
         self->environment_.pool.run_blocking(
-            work::kReplication, [self, full, response = std::move(response)] {
-              if (response) follow_starts(*response, full);
+            work::kReplication, [self, asked, response = std::move(response)] {
+              if (response) follow_starts(*response, asked);
               self->environment_.loop->post([self] { self->next_starts_ = self->time() + kStartsInterval; });
             });
       });

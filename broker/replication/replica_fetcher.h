@@ -124,8 +124,9 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   void find_range(const ReplicaKey& key, const Source& source);
   void ask_offset(const Source& source, std::int64_t timestamp,
                   std::function<void(std::optional<std::int64_t>)> done);
-  // Replicas on a full disk do not fetch. This lets DeleteRecords free their space all the same.
-  void ask_starts_for_full(Time now);
+  // Follows deletions for the replicas that no fetch will tell of them: those on a full disk, which do not
+  // fetch, and those that could not store the start that they were told.
+  void ask_starts(Time now);
   static void follow_starts(const protocol::ListOffsetsResponse& response,
                             const std::map<TopicPartition, Source>& asked);
   void skip_remote_part(const ReplicaKey& key, Source& source);
@@ -140,7 +141,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   std::set<ReplicaKey> due_;  // partitions that may differ from what the session has, or are left out of it
   std::vector<ReplicaKey> answered_;  // by the last response, and due as well
   Time hurry_until_{};                // fetches that begin earlier have a short wait
-  Time next_starts_{};                // of ask_starts_for_full()
+  Time next_starts_{};                // of ask_starts()
   bool waits_long_ = false;           // a fetch that hurry() may give up is under way
   bool busy_ = false;
   bool stopped_ = false;

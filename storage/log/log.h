@@ -61,6 +61,7 @@ class Log {
   const LogProducers& producers() const { return producers_; }
   LogHealth& health() { return health_; }
   LogInventory& inventory() { return inventory_; }
+  const LogInventory& inventory() const { return inventory_; }
   LogFlusher& flusher() { return flusher_; }
   LogJournal& journal() { return journal_; }
   LogTiering& tiering() { return tiering_; }

@@ -24,6 +24,14 @@ StorageResult<void> LogInventory::refresh() {
   return write(INT64_MAX, {}, false);
 }
 
+std::int64_t LogInventory::stored_log_start() const {
+  return std::min(stored_log_start_.load(), log_.log_start_offset());
+}
+
+bool LogInventory::is_start_stored() const {
+  return stored_log_start_ >= log_.log_start_offset();
+}
+
 StorageResult<void> LogInventory::unlist_from(std::int64_t offset) {
   return listed().end > offset ? write(offset, {}, true) : StorageResult<void>();
 }
@@ -84,7 +92,7 @@ StorageResult<void> LogInventory::write_file(FileSystem& files, const std::strin
   sync |= inventory.start < highest_start_;
   auto done = inventory.write(files, directory, sync || is_missing_);
   if (done) {
-    listed_ = {inventory.start, inventory.is_whole ? inventory.end : INT64_MAX, inventory.remote_start};
+    assume({inventory.start, inventory.is_whole ? inventory.end : INT64_MAX, inventory.remote_start});
     is_missing_ = false;
     return {};
   }

@@ -24,6 +24,9 @@ class LogInventory {
   // Brings the inventory up to date, and with it makes the log start offset durable.
   StorageResult<void> store() EXCLUDES(log_swap);
   StorageResult<void> refresh() REQUIRES(log_swap);
+  // The log start offset that would hold after a crash. It is below the log's own until store() succeeds.
+  std::int64_t stored_log_start() const;
+  bool is_start_stored() const;
   // Call this before records from `offset` on are removed.
   StorageResult<void> unlist_from(std::int64_t offset) REQUIRES(log_swap);
   // Lists the synced records below `end`, but not the segments in `without`.
@@ -51,7 +54,10 @@ class LogInventory {
   };
   const Offsets& listed() const REQUIRES(log_swap) { return listed_; }
   // Call this with what a start has found.
-  void assume(const Offsets& listed) REQUIRES(log_swap) { listed_ = listed; }
+  void assume(const Offsets& listed) REQUIRES(log_swap) {
+    listed_ = listed;
+    stored_log_start_ = listed.remote_start.value_or(listed.start);
+  }
   // Call this when the file may list anything.
   void forget() REQUIRES(log_swap) {
     listed_.end = INT64_MAX;
@@ -70,6 +76,7 @@ class LogInventory {
   Log& log_;
   Offsets listed_ GUARDED_BY(log_swap);
   std::int64_t highest_start_ GUARDED_BY(log_swap) = 0;
+  std::atomic<std::int64_t> stored_log_start_{0};
   std::atomic<bool> has_news_{false};
   std::atomic<bool> is_missing_{false};
   std::atomic<std::int64_t> distrusted_end_{-1};

@@ -2,6 +2,7 @@
 #include "broker/replication/replica_fetcher.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <deque>
 
@@ -80,13 +81,16 @@ class FollowerSession : public ::testing::Test {
     topic.topic_id = partition->topic_id();
     topic.partitions.emplace_back().log_start_offset = log_start_offset;
     slot.send(request.encode(response));
-    return request.decode<protocol::FetchRequest>().session_epoch;
+    const auto fetch = request.decode<protocol::FetchRequest>();
+    if (!fetch.topics.empty()) reported_start = fetch.topics.front().partitions.front().log_start_offset;
+    return fetch.session_epoch;
   }
 
   testing::PartitionWorld world;
   std::shared_ptr<Partition> partition;
   MetadataCache metadata;
   ReplicationQuota quota{world.clock, {}};
+  std::int64_t reported_start = -1;
   std::atomic<bool> is_aside = false;
   std::mutex mutex;
   bool has_ended = false;
@@ -127,6 +131,29 @@ TEST_F(FollowerSession, BeginsAgainAfterAResponseThatWaitedForThePool) {
   add_again(2);
   world.scheduler.run_pending();
   EXPECT_EQ(answer(), 0);
+}
+
+TEST_F(FollowerSession, ConfirmsADeletionOnlyWhenItIsStored) {
+  ASSERT_TRUE(partition->copy(1, {testing::batch_of({"deleted", "kept"}), 2, 0}));
+  answer();
+  const auto follows = [this](std::int64_t start) {
+    return client::wait_until([&] {
+      const std::int64_t seen = fetcher->responses();
+      answer(1);
+      client::wait_until([&] { return fetcher->responses() > seen; });
+      thread.run([] {});
+      rlimit usual{};
+      ::getrlimit(RLIMIT_NOFILE, &usual);
+      const rlimit none{0, usual.rlim_max};
+      if (start == 0) ::setrlimit(RLIMIT_NOFILE, &none);
+      world.scheduler.run_pending();
+      ::setrlimit(RLIMIT_NOFILE, &usual);
+      return reported_start == start;
+    });
+  };
+  for (int round = 0; round < 3; ++round) ASSERT_TRUE(follows(0));
+  EXPECT_EQ(partition->log().log_start_offset(), 1);
+  EXPECT_TRUE(follows(1));
 }
 
 TEST_F(FollowerSession, BeginsAgainAfterAResponseForARemovedPartition) {
