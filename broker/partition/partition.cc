@@ -161,9 +161,10 @@ void Partition::apply(const controller::PartitionImage& image) {
   bool is_new_epoch = false;
   // After an unclean shutdown, the recovered records may not be synced yet. An error takes the directory
   // offline.
-  if (leads && !leading_ && !is_durable(log_->log_end_offset())) (void)log_->journal().commit();
+  if (leads && !is_leader() && !is_durable(log_->log_end_offset())) (void)log_->journal().commit();
   {
-    const ExclusiveLock role(role_);
+    const ExclusiveLock changing(role_mutex_);
+    if (is_retired()) return;
     {
       const MutexLock lock(leadership_mutex_);
       if (image.partition_epoch < leadership_.partition_epoch) return;
@@ -176,17 +177,18 @@ void Partition::apply(const controller::PartitionImage& image) {
     }
     must_be_complete_ = controller::is_awaited_complete(image, broker_id_);
     if (!leads && image.leader >= 0) watermark_->note_other_leader();
-    is_new_epoch = image.leader_epoch != leader_epoch_ || !leading_;
+    is_new_epoch = image.leader_epoch != leader_epoch_ || !is_leader();
     if (leader_epoch_ < 0 &&
         (image.leader_epoch == 0 || !(rules()->log->is_tiered || is_in_backup(*log_, *rules()))))
       log_->tiering().mark_original();
-    if (is_new_epoch || !leads)
-      awaits_remote_part_ = leads && image.leader_epoch > 0 && may_lack_stored_records(*log_, *rules());
+    const bool awaits =
+        leads && (is_new_epoch ? image.leader_epoch > 0 && may_lack_stored_records(*log_, *rules())
+                               : awaits_remote_part());
     // A log that follows or leads has given up the rest of its download. A failure is met again.
-    if (image.leader >= 0 && !awaits_remote_part_ && rules()->has_backup) (void)log_->tiering().end_loading();
+    if (image.leader >= 0 && !awaits && rules()->has_backup) (void)log_->tiering().end_loading();
     if (leads) {
       // An error can be ignored: it is an I/O error that took the directory offline, so later appends fail.
-      if (is_new_epoch && !awaits_remote_part_) (void)log_->assign_epoch(image.leader_epoch);
+      if (is_new_epoch && !awaits) (void)log_->assign_epoch(image.leader_epoch);
       watermark_->lead(image, broker_id_, is_new_epoch);
       watermark_->lift();
     } else {
@@ -196,8 +198,10 @@ void Partition::apply(const controller::PartitionImage& image) {
       if (image.leader >= 0 && log_->leader_epochs().latest() < 0)
         (void)log_->truncate_to(log_->high_watermark());
     }
-    leader_epoch_.store(image.leader_epoch, std::memory_order_release);
-    leading_.store(leads, std::memory_order_release);
+    // A reader that sees the new epoch must not take this replica for a leader that serves.
+    if (awaits) role_ = Role::kAwaitsRemotePart;
+    leader_epoch_ = image.leader_epoch;
+    if (!awaits) role_ = leads ? Role::kLeader : Role::kFollower;
   }
   if (leads && !is_durable(log_->log_end_offset())) group_commit_->request();
   if (leads) watermark_->settle();
@@ -208,9 +212,8 @@ void Partition::apply(const controller::PartitionImage& image) {
 
 void Partition::retire() {
   {
-    const ExclusiveLock role(role_);
-    leading_.store(false, std::memory_order_release);
-    retired_.store(true, std::memory_order_release);
+    const ExclusiveLock changing(role_mutex_);
+    role_ = Role::kRetired;
     watermark_->stop_leading();
   }
   watermark_->fail_waits(ErrorCode::kNotLeaderOrFollower);
@@ -321,9 +324,9 @@ std::vector<Partition::Appended> Partition::append_all(std::span<const ByteView>
   }
   std::vector<Appended> written;
   {
-    if (!role_.try_lock_shared_for(storage::lock_time_of(possible(how.waiting))))
+    if (!role_mutex_.try_lock_shared_for(storage::lock_time_of(possible(how.waiting))))
       return {payloads.size(), unexpected(busy())};
-    const SharedLock role(role_, std::adopt_lock);
+    const SharedLock fixed_role(role_mutex_, std::adopt_lock);
     if (takes_appends())
       written = write_all(batches, leader_epoch(), *rules->log, how);
     else
@@ -350,8 +353,8 @@ Partition::Appended Partition::write_and_advance(const BatchView& batch, storage
   options.waiting = possible(options.waiting);
   Appended written;
   {
-    if (!role_.try_lock_shared_for(storage::lock_time_of(options.waiting))) return unexpected(busy());
-    const SharedLock role(role_, std::adopt_lock);
+    if (!role_mutex_.try_lock_shared_for(storage::lock_time_of(options.waiting))) return unexpected(busy());
+    const SharedLock fixed_role(role_mutex_, std::adopt_lock);
     if (!takes_appends()) return unexpected(not_leader());
     written = write(batch, leader_epoch(), options);
   }
@@ -449,14 +452,13 @@ bool Partition::altered(const controller::AlterPartition& wanted, const controll
 
 std::optional<Partition::Following> Partition::following() const {
   const Leadership now = leadership();
-  if (retired_.load(std::memory_order_acquire) || now.leader == broker_id_ || now.leader < 0)
-    return std::nullopt;
+  if (is_retired() || now.leader == broker_id_ || now.leader < 0) return std::nullopt;
   return Following{now.leader, now.leader_epoch};
 }
 
 std::optional<controller::LeaderlessLog> Partition::leaderless_log() const {
   const Leadership now = leadership();
-  if (retired_ || now.leader >= 0 || now.replica_count < 2) return std::nullopt;
+  if (is_retired() || now.leader >= 0 || now.replica_count < 2) return std::nullopt;
   // Records that are lost at the end of the log do not count.
   std::int64_t end = log_->log_end_offset();
   const auto damage = log_->is_damaged() ? log_->damage() : std::nullopt;
@@ -491,16 +493,12 @@ bool Partition::can_copy() const {
   return !log_->is_damaged() || (storage::lacks_only_oldest(*log_) && !must_be_complete_);
 }
 
-bool Partition::follows(std::int32_t leader_epoch) const {
-  return !leading_ && !retired_ && leader_epoch == leader_epoch_;
-}
-
 template <class Change>
 Result<void, AppendRefusal> Partition::as_follower(std::int32_t leader_epoch, Change change,
                                                    storage::Waiting waiting) {
-  if (!role_.try_lock_shared_for(storage::lock_time_of(waiting))) return unexpected(busy());
-  const SharedLock role(role_, std::adopt_lock);
-  if (!follows(leader_epoch))
+  if (!role_mutex_.try_lock_shared_for(storage::lock_time_of(waiting))) return unexpected(busy());
+  const SharedLock fixed_role(role_mutex_, std::adopt_lock);
+  if (!has_role(Role::kFollower, leader_epoch))
     return unexpected(AppendRefusal{ErrorCode::kNotLeaderOrFollower, "the leader has changed", {}});
   if (auto changed = change(); !changed) return unexpected(refusal_of(changed.error()));
   return {};
@@ -567,8 +565,8 @@ Result<void, AppendRefusal> Partition::truncate(std::int32_t leader_epoch,
 
 storage::StorageResult<void> Partition::cut_damage() {
   // Exclusive, so that no response that was checked against the old end is appended to the new one.
-  const ExclusiveLock role(role_);
-  if (!following() || leading_) return {};
+  const ExclusiveLock changing(role_mutex_);
+  if (!following() || is_leader()) return {};
   has_caught_up_ = false;
   return storage::LogRepair(*log_).truncate();
 }
@@ -600,8 +598,8 @@ storage::StorageResult<void> Partition::lead_after(std::int32_t leader_epoch,
                                                    const std::optional<storage::RemotePrefix>& past,
                                                    std::int64_t least_end) {
   {
-    const ExclusiveLock role(role_);
-    if (!leading_ || leader_epoch != leader_epoch_ || !awaits_remote_part_) return {};
+    const ExclusiveLock changing(role_mutex_);
+    if (!has_role(Role::kAwaitsRemotePart, leader_epoch)) return {};
     if (auto done = past ? storage::lead_after(*log_, *past, leader_epoch)
                          : storage::abort_open_transactions(*log_, leader_epoch);
         !done)
@@ -610,7 +608,7 @@ storage::StorageResult<void> Partition::lead_after(std::int32_t leader_epoch,
     if (auto done = storage::skip_to(*log_, least_end, leader_epoch); !done) return done;
     log_->tiering().mark_original();
     if (auto done = log_->tiering().end_loading(); !done) return done;
-    awaits_remote_part_ = false;
+    role_ = Role::kLeader;
   }
   advance();
   wake_all();
@@ -619,8 +617,8 @@ storage::StorageResult<void> Partition::lead_after(std::int32_t leader_epoch,
 
 storage::StorageResult<void> Partition::while_awaiting(std::int32_t leader_epoch,
                                                        FunctionRef<storage::StorageResult<void>()> change) {
-  const SharedLock role(role_);
-  if (leading_ && leader_epoch == leader_epoch_ && awaits_remote_part_) return change();
+  const SharedLock fixed_role(role_mutex_);
+  if (has_role(Role::kAwaitsRemotePart, leader_epoch)) return change();
   return storage::fail(storage::StorageErrorCode::kClosed, concat("The leader of ", name_, " has changed"));
 }
 

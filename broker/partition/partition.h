@@ -64,8 +64,8 @@ struct Leadership {
 // Thread-safe. Shared by the PartitionManager and by the requests that use it: the object of a deleted
 // partition exists until its last request is done and returns NOT_LEADER_OR_FOLLOWER.
 //
-// The role of the replica, leader or follower, changes in one step: appends hold `role_` for reading, so that
-// none of them ends up in an epoch of another leader.
+// The role of the replica, leader or follower, changes in one step: appends hold `role_mutex_` for reading,
+// so that none of them ends up in an epoch of another leader.
 class Partition {
  public:
   // `replicas` must outlive the partition; null: it has one replica.
@@ -87,8 +87,8 @@ class Partition {
   bool is_throttled_follower() const {
     return rules()->throttled_followers.contains(name_.partition, broker_id_);
   }
-  bool is_leader() const { return leading_.load(std::memory_order_acquire); }
-  bool is_retired() const { return retired_.load(std::memory_order_acquire); }
+  bool is_leader() const { return role() >= Role::kAwaitsRemotePart; }
+  bool is_retired() const { return role() == Role::kRetired; }
   // Whether the doctor wants to know who reads the partition; see ObservedReaders.
   bool is_observed() const { return is_observed_.load(std::memory_order_relaxed); }
   void set_observed(bool on) { is_observed_.store(on, std::memory_order_relaxed); }
@@ -175,7 +175,7 @@ class Partition {
 
   // A new leader with an empty tiered log may have lost its disk, or its cluster. It serves nothing until
   // lead_after() has told it what the object store has, so that no offset is used twice.
-  bool awaits_remote_part() const { return awaits_remote_part_.load(std::memory_order_acquire); }
+  bool awaits_remote_part() const { return role() == Role::kAwaitsRemotePart; }
   storage::StorageResult<void> lead_after(std::int32_t leader_epoch,
                                           const std::optional<storage::RemotePrefix>& past,
                                           std::int64_t least_end = 0);
@@ -233,12 +233,21 @@ class Partition {
   bool has_caught_up() const { return has_caught_up_.load(); }
 
  private:
+  enum class Role : std::uint8_t {
+    kRetired,           // for good
+    kFollower,          // also while the partition has no leader
+    kAwaitsRemotePart,  // a leader that serves nothing yet
+    kLeader,
+  };
+  Role role() const { return role_.load(std::memory_order_acquire); }
+  bool has_role(Role wanted, std::int32_t epoch) const { return role() == wanted && leader_epoch() == epoch; }
+
   std::optional<AppendRefusal> refuse_append(const TopicRules& rules, const ClientAppend& how) const;
   records::ValidationOptions validation(const TopicRules& rules, const ClientAppend& how) const;
-  bool takes_appends() const { return is_leader() && !awaits_remote_part(); }
+  bool takes_appends() const { return role() == Role::kLeader; }
   AppendRefusal not_leader() const;
   Appended write_and_advance(const records::BatchView& batch, storage::AppendOptions options);
-  // The caller holds role_ for reading and has checked that this broker leads in `epoch`.
+  // The caller holds role_mutex_ for reading and has checked that this broker leads in `epoch`.
   Appended write(const records::BatchView& batch, std::int32_t epoch, const storage::AppendOptions& options);
   std::vector<Appended> write_all(std::span<const records::BatchView> batches, std::int32_t epoch,
                                   const storage::LogConfig& config, const ClientAppend& how);
@@ -252,7 +261,6 @@ class Partition {
     return group_commit_ ? waiting : storage::Waiting::kAllowed;
   }
   AppendRefusal busy() const;
-  bool follows(std::int32_t leader_epoch) const;
 
   const TopicPartition name_;
   const Uuid topic_id_;
@@ -263,11 +271,9 @@ class Partition {
   const std::shared_ptr<Watermark> watermark_;
   const std::shared_ptr<storage::GroupCommit> group_commit_;  // null without a pool
   std::atomic<std::shared_ptr<const TopicRules>> rules_;
-  mutable SharedMutex role_;  // held for writing while the next two change
-  std::atomic<bool> leading_{false};
+  mutable SharedMutex role_mutex_;  // held for writing while the next two change
+  std::atomic<Role> role_{Role::kFollower};
   std::atomic<std::int32_t> leader_epoch_{-1};
-  std::atomic<bool> retired_{false};
-  std::atomic<bool> awaits_remote_part_{false};
   std::atomic<bool> has_caught_up_{false};
   std::atomic<bool> must_be_complete_{false};  // before it joins the in-sync replicas
   std::atomic<bool> is_observed_{false};
