@@ -408,7 +408,7 @@ StorageResult<void> Log::write_batches(std::span<const BatchView> batches,
 
 void Log::keep_recent(std::span<const BatchView> batches, std::optional<std::int32_t> leader_epoch,
                       const AppendInfo& info, std::int64_t position) {
-  // This much at once is read from the file, and would only displace the batches of other logs.
+  // Large appends bypass the cache of recent batches, where they would displace those of other logs.
   if (bytes_of(batches) > std::int64_t{RecentBatches::kMaxBatchBytes}) {
     segment_list_.set_newest({});
     return;
@@ -684,8 +684,7 @@ IoResult<void> Log::read_segment(ReadPlan& plan, std::int64_t max_bytes, bool mi
   }
   if (start >= end) {
     result.next_offset = std::max(result.next_offset, next_at_end);
-    if (auto done = check_read(plan.for_checks(*this), end, end); !done) return std::unexpected(done.error());
-    return {};
+    return check_read(plan.for_checks(*this), end, end);
   }
   std::int64_t stop = end, next = next_at_end;
   const std::int64_t limit = max_bytes < end - start ? start + std::max<std::int64_t>(0, max_bytes) : end;
@@ -699,21 +698,16 @@ IoResult<void> Log::read_segment(ReadPlan& plan, std::int64_t max_bytes, bool mi
       next = nothing_fits ? (*beyond)->next_offset : (*beyond)->base_offset;
     }
   }
-  const auto wrong_epochs = check_read(plan.for_checks(*this), start, stop);
-  if (!wrong_epochs) return std::unexpected(wrong_epochs.error());
+  if (auto done = check_read(plan.for_checks(*this), start, stop); !done) return done;
   auto file = segment.file();
   if (!file) return std::unexpected(file.error());
-  if ((*file)->can_be_sent() && wrong_epochs->empty()) {
+  if ((*file)->can_be_sent()) {
     result.records.append(FileSlice{*file, (*file)->descriptor(), start, stop - start});
   } else {
     Buffer bytes(static_cast<std::size_t>(stop - start));
     const auto got = (*file)->read_at(start, bytes);
     if (!got) return std::unexpected(got.error());
     bytes.resize(*got);
-    for (const WrongEpoch& wrong : *wrong_epochs)
-      if (const auto at = static_cast<std::size_t>(wrong.position - start);
-          wrong.position >= start && at + records::kBatchHeaderBytes <= bytes.size())
-        records::set_leader_epoch(std::span(bytes).subspan(at), wrong.right_epoch);
     result.records.append(SharedBytes::own(std::move(bytes)));
   }
   result.next_offset = next;

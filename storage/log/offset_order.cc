@@ -50,8 +50,8 @@ IoResult<OrderFindings> OffsetOrder::check(File& file, const FileRange& range, s
       if (batch.base_offset() > next && (scanner.position() > range.position || range.position == 0))
         note_gap();
       before = std::exchange(next, batch.next_offset());
-      if (const auto epoch = corrected_epoch(epochs, scanner, previous))
-        findings.wrong_epochs.push_back({scanner.position(), batch.base_offset(), *epoch});
+      if (corrected_epoch(epochs, scanner, previous))
+        findings.wrong_epochs.push_back({scanner.position(), batch.base_offset()});
       previous = {batch.base_offset(), batch.leader_epoch()};
     } else if (batch.base_offset() >= next || next + count > offset) {
       findings.disorder = before;

@@ -16,7 +16,6 @@ namespace barnabas::storage {
 struct WrongEpoch {
   std::int64_t position = 0;  // of the batch
   std::int64_t offset = 0;
-  std::int32_t right_epoch = -1;
 };
 
 struct OrderFindings {

@@ -42,7 +42,7 @@ IoResult<OrderFindings> check_neighbors(const SegmentRead& read, OffsetOrder& or
 
 }  // namespace
 
-IoResult<std::vector<WrongEpoch>> check_read(const SegmentRead& read, std::int64_t start, std::int64_t stop) {
+IoResult<void> check_read(const SegmentRead& read, std::int64_t start, std::int64_t stop) {
   OffsetOrder& order = read.segment.order();
   OrderFindings findings;
   if (!order.is_checked(start, stop) && read.size > 0) {
@@ -60,9 +60,12 @@ IoResult<std::vector<WrongEpoch>> check_read(const SegmentRead& read, std::int64
   }
   if (!read.is_last && order.may_have_moved(read.size))
     if (auto done = check_sum(read); !done) return std::unexpected(done.error());
-  if (!findings.wrong_epochs.empty() && !read.is_damaged)
-    read.log.suspect(findings.wrong_epochs.front().offset);
-  return std::move(findings.wrong_epochs);
+  if (!findings.wrong_epochs.empty()) read.log.suspect(findings.wrong_epochs.front().offset);
+  for (const WrongEpoch& wrong : findings.wrong_epochs)
+    if (start <= wrong.position && wrong.position < stop)
+      return std::unexpected(
+          IoError{EILSEQ, concat("the batch at offset ", wrong.offset, " has a wrong leader epoch")});
+  return {};
 }
 
 }  // namespace barnabas::storage

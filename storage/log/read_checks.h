@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <vector>
 
 #include "storage/log/log.h"
 #include "storage/log/segment.h"
@@ -20,8 +19,7 @@ struct SegmentRead {
   bool is_damaged = false;  // It has known damage, which the read leaves out.
 };
 
-// Returns the batches near these positions whose leader epoch the reader must correct. EILSEQ if a batch has
-// a wrong offset.
-IoResult<std::vector<WrongEpoch>> check_read(const SegmentRead& read, std::int64_t start, std::int64_t stop);
+// EILSEQ if a batch between these positions has a wrong offset or leader epoch.
+IoResult<void> check_read(const SegmentRead& read, std::int64_t start, std::int64_t stop);
 
 }  // namespace barnabas::storage

@@ -335,9 +335,16 @@ class FlippedEpoch : public CompactedFiles {
         static_cast<std::uint8_t>(1 << bit % 8);
     files.put(path(base), bytes);
   }
+  void repair() {
+    checker.step([this] { return std::vector{log}; });
+    EXPECT_TRUE(log->is_damaged());
+    EXPECT_EQ(LogRepair(*log).give_up(), true);
+  }
+  // As a client does, this repeats a failed read. The broker repairs the log meanwhile.
   std::string served_epochs(std::int64_t most = 10'000) {
     std::string epochs;
     for (std::int64_t next = 0; next < log->log_end_offset();) {
+      if (!log->read(next, most, true, ReadBound::kLogEnd)) repair();
       const auto read = log->read(next, most, true, ReadBound::kLogEnd).value();
       const Buffer served = read.records.to_buffer();
       for (const records::BatchView& batch : split_all(served)) epochs += concat(batch.leader_epoch());
@@ -353,11 +360,12 @@ TEST_F(FlippedEpoch, NoReaderGetsIt) {
   for (std::int64_t offset = 0; offset < 8; ++offset)
     for (std::size_t bit = 0; bit < 32; ++bit) {
       SCOPED_TRACE(concat("offset ", offset, ", bit ", bit));
-      flip(offset, bit);
-      start();
-      for (const std::int64_t most : {1, 10'000, 10'000}) ASSERT_EQ(served_epochs(most), "22255555");
-      stop(true);
-      flip(offset, bit);
+      for (const std::int64_t most : {1, 10'000}) {
+        flip(offset, bit);
+        start();
+        for (int reads = 0; reads < 2; ++reads) ASSERT_EQ(served_epochs(most), "22255555");
+        stop(true);
+      }
     }
 }
 
@@ -368,18 +376,17 @@ TEST_F(FlippedEpoch, ADamagedNeighborDoesNotHideIt) {
     start();
     EXPECT_EQ(served_epochs(), "22255555") << first << " and " << second;
     stop(true);
-    flip(3, first);
-    flip(4, second);
   }
 }
 
 TEST_F(FlippedEpoch, AReadLeadsToItsRepair) {
   flip(7, 3);
   start();
-  EXPECT_EQ(served_epochs(), "22255555");
+  EXPECT_EQ(log->read(7, 1, true, ReadBound::kLogEnd).error().code, StorageErrorCode::kDamaged);
   checker.step([this] { return std::vector{log}; });
   ASSERT_TRUE(log->is_damaged());
-  EXPECT_EQ(served_epochs(), "22255555");
+  EXPECT_FALSE(log->read(7, 1, true, ReadBound::kLogEnd));
+  EXPECT_TRUE(log->read(6, 1, true, ReadBound::kLogEnd));
   ASSERT_EQ(LogRepair(*log).give_up(), true);
   check_all();
   EXPECT_FALSE(log->is_damaged());
