@@ -446,6 +446,10 @@ Result<void, std::string> Broker::load_logs(const std::shared_ptr<const controll
     return partition == nullptr || !partition->has_replica(id) ||
            (!topic_id.is_zero() && topic->id != topic_id);
   };
+  plan.topic_id_of = [&image](const std::string& name) {
+    const auto topic = image->topic(name);
+    return topic ? topic->id : Uuid::zero();
+  };
   plan.directory_of = [&image, id = node_id_](const TopicPartition& name) {
     const auto topic = image->topic(name.topic);
     const auto* partition = topic ? topic->partition(name.partition) : nullptr;

@@ -1,18 +1,17 @@
 #include "storage/directories/directory_check.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <map>
-#include <set>
 
 #include "common/strings/text.h"
 #include "storage/damage/segment_check.h"
 #include "storage/directories/log_directory.h"
-#include "storage/log/inventory.h"
-#include "storage/log/partition_metadata.h"
 #include "storage/log/producer_state.h"
 #include "storage/log/segment.h"
+#include "storage/recovery/kept_batches.h"
+#include "storage/recovery/start_plan.h"
 #include "storage/recovery/stored_logs.h"
-#include "storage/recovery/stored_segment.h"
 
 namespace barnabas::storage {
 namespace {
@@ -25,7 +24,6 @@ constexpr std::string_view kOutcomeOfLoss =
 constexpr std::string_view kOutcomeOfMove =
     "The node finds this before it serves the segment, and copies the records from another "
     "replica. Without one, the batch keeps its records at the changed offset.";
-constexpr std::string_view kOutcomeOfRebuild = "A start rebuilds the file.";
 constexpr std::string_view kOutcomeOfIoError =
     "The node cannot use this file. Check the disk and the rights.";
 
@@ -58,20 +56,17 @@ class IndexWalk {
 // One run of examine_log().
 class LogExamination {
  public:
-  LogExamination(FileSystem& files, const std::string& path, const LogOpenOptions& options)
-      : files_(files), path_(path), known_(options) {}
+  LogExamination(const std::string& path, const StartPlan& plan) : path_(path), plan_(plan) {}
 
   ExaminedLog run() {
-    const auto entries = files_.list(path_);
-    if (!entries) return {{{FindingKind::kUnusable, path_, entries.error().to_string(), kOutcomeOfIoError}}};
-    for (const DirectoryEntry& entry : *entries) names_.insert(entry.name);
-    check_inventory();
-    if (synced_ > 0) {
-      check_topic_id();
-      check_epochs();
+    result_.findings = plan_.findings;
+    result_.has_inventory = plan_.inventory.has_value();
+    if (std::optional<Damage> mark = plan_.known_damage) {
+      mark->cause = "an earlier run has found that " + mark->cause;
+      add_records(*mark);
     }
+    if (plan_.removed_oldest) add_records(*plan_.removed_oldest);
     check_segments();
-    check_swaps();
     check_producer_snapshots();
     return std::move(result_);
   }
@@ -100,134 +95,36 @@ class LogExamination {
 
   // A missing file is empty. Nullopt after a failure, which is reported.
   std::optional<Buffer> content_of(std::string_view name) {
-    if (!names_.contains(name)) return Buffer();
-    auto content = read_file(files_, join_path(path_, name));
+    auto content = plan_.folder.read(name);
     return is_readable(name, content) ? std::optional(std::move(*content)) : std::nullopt;
   }
 
-  void check_inventory() {
-    const auto content = content_of(kInventoryName);
-    if (content) inventory_ = Inventory::parse(as_text(*content));
-    // It is overwritten in place, so a crash can tear it.
-    if (content && !inventory_ && names_.contains(kInventoryName) && (known_.clean || !content->empty()))
-      add(known_.clean ? FindingKind::kRebuilt : FindingKind::kTornEnd, kInventoryName,
-          "the checksum is wrong", "The node writes a new inventory. Files that are missing go unnoticed.");
-    std::optional<Damage> mark = inventory_ ? inventory_->damage : std::nullopt;
-    synced_ = apply_inventory(known_, inventory_);
-    if (inventory_)
-      std::erase_if(inventory_->segments, [this](const Inventory::Listed& listed) {
-        if (!names_.contains(file_name(listed.base_offset, ".log.swap"))) return false;
-        swap_bytes_[listed.base_offset] = listed.bytes;
-        inventory_->is_whole = false;
-        return true;
-      });
-    result_.has_inventory = inventory_.has_value();
-    settled_ = known_.clean ? INT64_MAX : known_.recovery_point;
-    // The files of a segment are replaced one by one.
-    if (std::ranges::any_of(names_, [](const std::string& name) { return name.ends_with(".swap"); }))
-      settled_ = -1;
-    if (!mark) return;
-    mark->cause = "an earlier run has found that " + mark->cause;
-    add_records(*mark);
-  }
-
-  void check_topic_id() {
-    const auto content = content_of(kPartitionMetadataName);
-    if (!content) return;
-    const auto id = parse_partition_metadata(as_text(*content));
-    const Uuid listed = inventory_ ? inventory_->topic_id : Uuid::zero();
-    const bool is_there = names_.contains(kPartitionMetadataName);
-    if (listed.is_zero() ? id || !is_there : id && *id == listed) return;
-    add(FindingKind::kRebuilt, kPartitionMetadataName,
-        !is_there ? "the file is missing"
-        : id      ? "the topic id differs from the inventory"
-                  : id.error().message,
-        kOutcomeOfRebuild);
-  }
-
-  void check_epochs() {
-    const auto content = content_of(kEpochsName);
-    if (!content) return;
-    auto epochs = LeaderEpochCache::parse(as_text(*content));
-    if (!epochs) return add(FindingKind::kRebuilt, kEpochsName, epochs.error().message, kOutcomeOfRebuild);
-    if (!inventory_) return;
-    if (!confirm_epochs(*inventory_, *epochs))
-      return add(FindingKind::kRebuilt, kEpochsName, "the leader epochs differ from the inventory",
-                 kOutcomeOfRebuild);
-    epochs_ = std::move(*epochs);
-  }
-
   void check_segments() {
-    std::set<std::int64_t> segments;  // their base offsets
-    for (const std::string& name : names_)
-      if (const auto base = offset_of_file(name, ".log"); base && !check_stray(*base, name))
-        segments.insert(*base);
-    if (inventory_)
-      for (const Inventory::Listed& listed : inventory_->segments) segments.insert(listed.base_offset);
-    unlisted_losses_ = find_unlisted_losses(files_, path_, {names_.begin(), names_.end()}, inventory_,
-                                            synced_, known_.cleaned_offset > 0);
-    segments.insert(unlisted_losses_.begin(), unlisted_losses_.end());
+    const auto& sizes = plan_.segment_sizes;
     const std::int64_t start = known_.log_start_offset;
-    result_.start_offset = segments.empty() ? start : std::max(start, *segments.begin());
+    result_.start_offset = sizes.empty() ? start : std::max(start, sizes.begin()->first);
     result_.end_offset = result_.start_offset;
-    for (auto at = segments.begin(); at != segments.end() && !is_torn_; ++at) {
-      const auto next = std::next(at) == segments.end() ? std::nullopt : std::optional(*std::next(at));
-      if (!next || *next > start) check_one_segment(*at, next);
+    for (auto at = sizes.begin(); at != sizes.end() && !is_torn_; ++at) {
+      const auto next = std::next(at) == sizes.end() ? std::nullopt : std::optional(std::next(at)->first);
+      if (next && *next <= (plan_.removed_oldest ? plan_.removed_oldest->to : start))
+        result_.end_offset = std::max(result_.end_offset, *next);
+      else
+        check_one_segment(plan_.stored(at->first, at->second, next));
     }
     if (const auto lost = find_lost_end(known_, result_.end_offset)) add_records(*lost);
   }
 
-  // Returns whether a start removes the segment.
-  bool check_stray(std::int64_t base, const std::string& name) {
-    const auto info = files_.info(join_path(path_, name));
-    if (!info || !is_stray_segment(files_, path_, inventory_, known_, base, info->size).value_or(false))
-      return false;
-    add(FindingKind::kRebuilt, name, "the segment is not part of the log",
-        info->size == 0 ? "A start deletes the file." : "A start gives the file the ending .damaged.");
-    return true;
-  }
-
-  // The results of a compaction that was interrupted while it replaced its sources.
-  void check_swaps() {
-    std::optional<bool> has_sources;
-    for (const std::string& name : names_) {
-      const auto base = offset_of_file(name, ".log.swap");
-      if (!base) continue;
-      if (!has_sources)
-        has_sources = names_.contains(file_name(*base, ".log"));  // the first source goes first
-      const auto file = files_.open(join_path(path_, name), OpenMode::kRead);
-      const auto size = file ? (*file)->size() : std::unexpected(file.error());
-      if (!is_readable(name, size)) continue;
-      StoredSegment stored{*base, *size, {}};
-      if (inventory_ && inventory_->next_base(*base) != INT64_MAX)
-        stored.next_base = inventory_->next_base(*base);
-      auto found = check_segment(**file, name, stored.range(), {});
-      if (!is_readable(name, found)) continue;
-      if (const auto listed = swap_bytes_.find(*base); listed != swap_bytes_.end() && listed->second > *size)
-        add_damage(found->damage, {found->next_offset, stored.next_base.value_or(inventory_->end),
-                                   concat(name, " is shorter than it was")});
-      if (!found->damage) continue;
-      if (*has_sources)
-        add(FindingKind::kRebuilt, name, found->damage->cause,
-            "A start deletes the file, and keeps its sources.");
-      else
-        add_records(*found->damage);
-    }
-  }
-
-  // `next`: the base offset of the following segment.
-  void check_one_segment(std::int64_t base, std::optional<std::int64_t> next) {
+  void check_one_segment(const StoredSegment& stored) {
+    const std::int64_t base = stored.base_offset;
+    const std::optional<std::int64_t> next = stored.next_base;
     const std::string name = file_name(base, ".log");
-    StoredSegment stored{
-        base, 0, next, inventory_ ? &*inventory_ : nullptr, synced_, unlisted_losses_.contains(base)};
-    const std::int64_t reached = stored.reached_offset();
-    result_.end_offset = std::max(result_.end_offset, reached);
-    if (!names_.contains(name)) return add_records({base, reached, concat(name, " is missing")});
-    const auto file = files_.open(join_path(path_, name), OpenMode::kRead);
-    const auto size = file ? (*file)->size() : std::unexpected(file.error());
-    if (!is_readable(name, size)) return;
-    stored.bytes = *size;
-    const auto found = stored.check(**file, epochs_);
+    if (base > result_.end_offset && !plan_.accepts_gap_before(base, plan_.known_damage))
+      return add_torn_end(name, result_.end_offset);
+    result_.end_offset = std::max({result_.end_offset, base, stored.reached_offset()});
+    const auto file = plan_.folder.open(name);
+    if (!is_readable(name, file)) return;
+    const auto found =
+        stored.check(**file, plan_.inventory && plan_.epochs ? *plan_.epochs : LeaderEpochCache());
     if (!is_readable(name, found)) return;
     const std::int64_t end = found->next_offset;
     std::optional<Damage> damage = found->damage;
@@ -240,18 +137,23 @@ class LogExamination {
       result_.findings.back().outcome = kOutcomeOfMove;
 
     if (!found->is_complete)
-      check_unsynced(**file, name, {found->bytes, *size, end, stored.range().end_offset});
+      check_unsynced(name, damage ? KeptBatches(**file, stored, found->bytes, end)
+                                  : KeptBatches(**file, stored, 0, base));
     // A start rebuilds the indexes of segments above the recovery point, so they need no check.
     if (next.value_or(INT64_MAX) > settled_) return;
     check_aborts(base);
-    if (!damage && *size > 0) check_indexes(**file, {0, *size, base, end});
+    if (!damage && stored.bytes > 0) check_indexes(**file, {0, stored.bytes, base, end});
   }
 
-  void check_unsynced(File& file, const std::string& name, const FileRange& range) {
-    const auto found = check_segment(file, name, range, {});
-    if (!is_readable(name, found)) return;
-    if (found->damage) return add_torn_end(name, found->damage->from);
-    result_.end_offset = std::max(result_.end_offset, found->next_offset);
+  void check_unsynced(const std::string& name, KeptBatches batches) {
+    auto batch = batches.next();
+    while (batch && *batch != nullptr) batch = batches.next();
+    if (!batch && batch.error().code == ENOTSUP)
+      return add(FindingKind::kUnusable, name, "it has messages of magic 0 or 1",
+                 "The partition stays offline.");
+    if (!is_readable(name, batch)) return;
+    if (!batches.fault().empty()) return add_torn_end(name, batches.next_offset());
+    result_.end_offset = std::max(result_.end_offset, batches.next_offset());
   }
 
   void add_torn_end(const std::string& name, std::int64_t offset) {
@@ -268,7 +170,7 @@ class LogExamination {
     const auto aborted = parse_aborted(*bytes);
     if (!aborted)
       add(FindingKind::kRebuilt, name, "an entry is invalid", kOutcomeOfRebuild);
-    else if (!lists_aborts(inventory_, base, *aborted).value_or(true))
+    else if (!lists_aborts(plan_.inventory, base, *aborted).value_or(true))
       add(FindingKind::kRebuilt, name, "the aborted transactions differ from the inventory",
           kOutcomeOfRebuild);
   }
@@ -308,7 +210,7 @@ class LogExamination {
   }
 
   void judge_index(const std::string& name, bool is_sound) {
-    if (!names_.contains(name))
+    if (!plan_.folder.has(name))
       add(FindingKind::kRebuilt, name, "the file is missing", kOutcomeOfRebuild);
     else if (!is_sound)
       add(FindingKind::kRebuilt, name, "the entries do not match the segment",
@@ -316,7 +218,7 @@ class LogExamination {
   }
 
   void check_producer_snapshots() {
-    for (const std::string& name : names_) {
+    for (const std::string& name : plan_.folder.names()) {
       const auto offset = offset_of_file(name, ".snapshot");
       if (!offset || *offset >= settled_) continue;
       const auto bytes = content_of(name);
@@ -327,16 +229,11 @@ class LogExamination {
     }
   }
 
-  FileSystem& files_;
   const std::string& path_;
-  LogOpenOptions known_;
-  std::set<std::string, std::less<>> names_;
-  std::set<std::int64_t> unlisted_losses_;
-  std::optional<Inventory> inventory_;               // without the segments that are still .swap files
-  std::map<std::int64_t, std::int64_t> swap_bytes_;  // their listed sizes, by base offset
-  LeaderEpochCache epochs_;                          // empty unless the inventory confirms them
-  std::int64_t synced_ = 0;                          // the records below it were on disk
-  std::int64_t settled_ = 0;                         // and below this one, their indexes and snapshots, too
+  const StartPlan& plan_;
+  const LogOpenOptions& known_ = plan_.options;
+  // The indexes and snapshots below this offset were on disk. A compaction replaces such files one by one.
+  const std::int64_t settled_ = plan_.has_found_swaps ? -1 : known_.clean ? INT64_MAX : known_.recovery_point;
   bool is_torn_ = false;
   ExaminedLog result_;
 };
@@ -361,7 +258,12 @@ OffsetMap examine_checkpoint(FileSystem& files, const std::string& directory, st
 }  // namespace
 
 ExaminedLog examine_log(FileSystem& files, const std::string& path, const LogOpenOptions& options) {
-  return LogExamination(files, path, options).run();
+  // The topic's settings are in the metadata. They matter only to a log without an inventory.
+  LogConfig config;
+  config.cleanup_compact = options.cleaned_offset > 0;
+  const auto plan = plan_start(files, path, options, config);
+  if (!plan) return {{{FindingKind::kUnusable, path, plan.error().to_string(), kOutcomeOfIoError}}};
+  return LogExamination(path, *plan).run();
 }
 
 IoResult<ExaminedDirectory> examine_directory(FileSystem& files, const std::string& path) {

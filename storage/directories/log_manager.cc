@@ -10,6 +10,7 @@
 #include "common/resources/side_by_side.h"
 #include "common/strings/text.h"
 #include "storage/directories/log_move.h"
+#include "storage/log/inventory.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/recovery/cached_pages.h"
@@ -39,8 +40,8 @@ constexpr std::size_t kJobsPerThread = 32;
 // One of several folders of a partition.
 struct FoundCopy {
   std::string folder;
-  bool is_named;    // by the metadata
-  bool was_served;  // by the checkpoints of its directory
+  Uuid directory_id;
+  bool is_named;  // by the metadata
 };
 
 namespace {
@@ -51,22 +52,21 @@ Uuid stated_topic_id(FileSystem& files, const std::string& folder) {
   return content ? parse_partition_metadata(as_text(*content)).value_or(Uuid()) : Uuid();
 }
 
-// Whether the broker has made the replica again. That is not so if an operator has copied `successor` to
-// `old`, which may then be the only whole copy.
+// The log's first flush makes the mark's name durable. Without the mark, a start that finds two folders of
+// the partition asks the operator to choose.
+void mark_as_successor(FileSystem& files, const std::string& folder, const Uuid& directory_id) {
+  (void)write_small_file(files, join_path(folder, kSuccessorName), directory_id.to_string(), false);
+}
+
+// Whether the broker has made `successor` in place of `old`. An operator's copy of a folder is none, because
+// its mark names another directory.
 bool replaces(FileSystem& files, const FoundCopy& successor, const FoundCopy& old) {
-  const std::string old_path = join_path(old.folder, kPartitionMetadataName);
-  const std::string new_path = join_path(successor.folder, kPartitionMetadataName);
-  const auto old_info = files.info(old_path), new_info = files.info(new_path);
-  const auto old_id = read_file(files, old_path), new_id = read_file(files, new_path);
-  if (old.is_named || !old_info || !new_info || !old_id || !new_id) return false;
-  // A copy with another id belongs to another topic, unless the disk has damaged that id.
-  if (*old_id != *new_id && parse_partition_metadata(as_text(*old_id))) return false;
-  const bool is_marked = exists(files, join_path(successor.folder, kSuccessorName));
-  if (is_marked && !exists(files, join_path(old.folder, kSuccessorName)))
-    return successor.is_named || new_info->modified_ms >= old_info->modified_ms;
-  constexpr std::int64_t kCoarsestTimeMs = 1000;  // that tools keep when they copy a file
-  return successor.is_named && (old.was_served || is_marked) &&
-         new_info->modified_ms >= old_info->modified_ms + kCoarsestTimeMs;
+  const auto mark = read_file(files, join_path(successor.folder, kSuccessorName));
+  const auto old_mark = read_file(files, join_path(old.folder, kSuccessorName));
+  if (old.is_named || !mark ||
+      (!Inventory::is_blank(*mark) && as_text(*mark) != successor.directory_id.to_string()))
+    return false;
+  return old_mark ? successor.is_named && *old_mark != *mark : old_mark.error().is_not_found();
 }
 
 }  // namespace
@@ -148,8 +148,8 @@ struct LogManager::Loading {
 
     bool is_future() const { return name.ends_with(kFuture); }
     FoundCopy as_copy(const LoadPlan& plan) const {
-      return {join_path(directory->path(), name), plan.directory_of(partition) == directory->id(),
-              offsets->high_watermarks.contains(partition) || offsets->recovery_points.contains(partition)};
+      return {join_path(directory->path(), name), directory->id(),
+              plan.directory_of(partition) == directory->id()};
     }
   };
 
@@ -158,7 +158,8 @@ struct LogManager::Loading {
     if (job.is_future() || found == copies.end()) return false;
     const FoundCopy own = job.as_copy(plan);
     const auto successor = std::ranges::find_if(found->second, [&](const FoundCopy& other) {
-      return other.folder != own.folder && replaces(files, other, own);
+      return other.folder != own.folder && replaces(files, other, own) &&
+             !(plan.is_stray && plan.is_stray(job.partition, stated_topic_id(files, other.folder)));
     });
     if (successor == found->second.end()) return false;
     manager_logger.warn(own.folder, " is an older copy of ", successor->folder);
@@ -334,6 +335,7 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
   if (!config) config = plan.default_config;
   LogOpenOptions options = offsets->options_of(partition, directory->was_clean);
   options.recovery_threads = config_.recovery_threads_per_directory;
+  if (plan.topic_id_of) options.topic_id = plan.topic_id_of(partition.topic);
   if (directory->journal->has(partition))
     drop_cached_pages(files_, join_path(directory->path(), name), options.recovery_point);
   auto log = open_and_replay(*directory, partition, name, config, options);
@@ -491,15 +493,15 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
       log_dirs_.set_offline(directory->path(), made.error().to_string());
     return std::unexpected(to_storage_error(made.error()));
   }
+  // A directory that is offline, or is no longer in log.dirs, may have an older folder of the partition.
+  if (!log_dirs_.offline_paths().empty() || (!directory_id.is_zero() && directory_id != directory->id()))
+    mark_as_successor(files_, path, directory->id());
   auto log =
       open_log(environment_, {partition, topic_id, path}, std::move(config), {.is_new = true, .clean = true});
   if (!log) {
     give_up_folder(*directory, partition, path);
     return log;
   }
-  // Without the mark, a start that finds both copies may ask the operator to choose.
-  if (!log_dirs_.offline_paths().empty())
-    (void)files_.open(join_path(path, kSuccessorName), OpenMode::kCreate);
   // The journal would not restore the mark. On a full disk, the first flush needs the reserve.
   if (config_.uses_journal && log_dirs_.offline_paths().empty() && !files_.is_shared(path) &&
       files_.has_reserve_for(directory->path(), directory->partition_count + 1))
@@ -603,6 +605,8 @@ StorageResult<bool> LogManager::begin_move(const TopicPartition& partition, cons
     if (!made.error().is_no_space()) log_dirs_.set_offline(path, made.error().to_string());
     return std::unexpected(to_storage_error(made.error()));
   }
+  if (exists(files_, join_path(current.log->directory(), kSuccessorName)))
+    mark_as_successor(files_, directory, target->id());
   auto copy = open_log(environment_, {partition, current.log->topic_id(), directory}, current.log->config(),
                        {.is_new = true, .clean = true});
   if (!copy) {

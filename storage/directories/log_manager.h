@@ -49,6 +49,8 @@ struct LoadPlan {
   // Returns true for a replica that the metadata does not contain; its directory is renamed to -stray. May be
   // empty. Called on loading threads.
   std::function<bool(const TopicPartition&, const Uuid& topic_id)> is_stray;
+  // Returns the id that the metadata has for a topic, or zero. May be empty.
+  std::function<Uuid(const std::string& topic)> topic_id_of;
   // Returns the id of the directory that holds the replica according to the metadata. May be empty.
   std::function<Uuid(const TopicPartition&)> directory_of;
 };

@@ -5,6 +5,11 @@
 
 namespace barnabas::storage {
 
+bool awaits_deletion(const std::string& name) {
+  // The controller deletes the snapshots of the metadata log.
+  return name.ends_with(".deleted") && !name.ends_with(".checkpoint.deleted") && name != kInventoryName;
+}
+
 std::string FolderListing::path_of(const std::string& name) const {
   return join_path(directory_, name);
 }
@@ -12,15 +17,22 @@ std::string FolderListing::path_of(const std::string& name) const {
 StorageResult<void> FolderListing::scan() {
   auto entries = folder_.files().list(directory_);
   if (!entries) return folder_.io_failure(entries.error());
-  for (const DirectoryEntry& entry : *entries)
-    if (!entry.is_directory) names_.insert(entry.name);
-  for (const std::string& name : std::set<std::string>(names_)) {
-    // The controller deletes the snapshots of the metadata log.
-    if (name.ends_with(".deleted") && !name.ends_with(".checkpoint.deleted") && name != kInventoryName)
-      if (auto done = remove(name); !done) return done;
-    if (const auto offset = offset_of_file(name, kSnapshotSuffix)) snapshots_.insert(*offset);
+  std::set<std::string> names;
+  for (const DirectoryEntry& entry : *entries) {
+    if (entry.is_directory) continue;
+    if (!awaits_deletion(entry.name))
+      names.insert(entry.name);
+    else if (auto done = remove(entry.name); !done)
+      return done;
   }
+  assume(std::move(names));
   return {};
+}
+
+void FolderListing::assume(std::set<std::string> names) {
+  names_ = std::move(names);
+  for (const std::string& name : names_)
+    if (const auto offset = offset_of_file(name, kSnapshotSuffix)) snapshots_.insert(*offset);
 }
 
 StorageResult<void> FolderListing::remove(const std::string& name) {

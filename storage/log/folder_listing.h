@@ -17,12 +17,12 @@ class FolderListing {
 
   // Also removes the files that wait for their deletion.
   StorageResult<void> scan();
+  // Takes the names from a caller that has read them.
+  void assume(std::set<std::string> names);
   const std::set<std::string>& names() const { return names_; }
   const std::set<std::int64_t>& snapshots() const { return snapshots_; }
   std::string path_of(const std::string& name) const;
 
-  // For a file that the caller creates. False if it is there already.
-  bool add(const std::string& name) { return names_.insert(name).second; }
   void forget_snapshot(std::int64_t offset) { snapshots_.erase(offset); }
   StorageResult<void> remove(const std::string& name);
   StorageResult<void> rename(const std::string& from, const std::string& to);
@@ -36,5 +36,8 @@ class FolderListing {
 };
 
 inline constexpr std::string_view kSnapshotSuffix = ".snapshot";
+
+// Whether this is the name of a file that the log has given up.
+bool awaits_deletion(const std::string& name);
 
 }  // namespace barnabas::storage

@@ -107,7 +107,6 @@ std::uint32_t Inventory::crc_of(std::span<const AbortedEntry> aborted) const {
 
 std::string Inventory::to_text() const {
   std::string lines = concat("log ", topic_id, ' ', start, ' ', end, ' ', epochs_crc);
-  // Earlier versions ignore further words in this line, but not further lines.
   if (damage && damage->removed_bytes > 0)
     lines += concat(is_whole ? " whole " : " part ", damage->removed_bytes, '\n');
   else
@@ -143,7 +142,11 @@ std::optional<Inventory> Inventory::parse(std::string_view text) {
 }
 
 IoResult<void> Inventory::write(FileSystem& files, const std::string& directory, bool sync) const {
-  const std::string path = join_path(directory, kInventoryName), text = to_text();
+  return write_small_file(files, join_path(directory, kInventoryName), to_text(), sync);
+}
+
+IoResult<void> write_small_file(FileSystem& files, const std::string& path, std::string_view text,
+                                bool sync) {
   if (sync)
     if (auto done = replace_file(files, path, as_bytes(text)); done || !done.error().is_no_space())
       return done;
@@ -152,7 +155,7 @@ IoResult<void> Inventory::write(FileSystem& files, const std::string& directory,
   if (auto done = (*file)->write_at(0, as_bytes(text)); !done) return done;
   if (auto done = (*file)->truncate(std::ssize(text)); !done || !sync) return done;
   if (auto done = (*file)->sync_data(); !done) return done;
-  return files.sync_directory(directory);
+  return files.sync_directory(parent_path(path));
 }
 
 std::uint32_t snapshot_crc(ByteView head) {

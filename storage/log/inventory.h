@@ -61,11 +61,14 @@ struct Inventory {
   std::string to_text() const;
   // Nullopt if the text is damaged or has another version. Ignores bytes after the stated length.
   static std::optional<Inventory> parse(std::string_view text);
-  // Without `sync`, and on a full disk, the file is overwritten in place. A crash can then make it invalid.
+  // See write_small_file().
   IoResult<void> write(FileSystem& files, const std::string& directory, bool sync) const;
 
   bool operator==(const Inventory&) const = default;
 };
+
+// Without `sync`, and on a full disk, the file is overwritten in place. A crash can then make it invalid.
+IoResult<void> write_small_file(FileSystem& files, const std::string& path, std::string_view text, bool sync);
 
 // The CRC in the header of a producer snapshot, of which `head` has at least six bytes; otherwise 0.
 std::uint32_t snapshot_crc(ByteView head);

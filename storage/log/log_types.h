@@ -42,6 +42,7 @@ struct LogOpenOptions {
   // New damage to synced records fails the opening with kDamaged, and the segments stay as they are.
   bool refuses_damage = false;
   std::int64_t cleaned_offset = 0;  // compaction has got this far
+  Uuid topic_id = {};               // by the cluster's metadata; zero if it is unknown
 };
 
 // Whether an append may sync, or wait for a thread that does. If not, the caller obeys flush.messages.

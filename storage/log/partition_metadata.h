@@ -12,7 +12,8 @@ namespace barnabas::storage {
 
 inline constexpr std::string_view kPartitionMetadataName = "partition.metadata";
 inline constexpr std::string_view kOriginalName = "barnabas.original";  // see LogTiering::mark_original
-// Marks a log that was created while another directory was offline, which may have an older copy.
+// Marks a log that was created while another directory, which may have an older copy, was away. It has the id
+// of the log's directory. It is blank in version 1, and may be so after a power loss.
 inline constexpr std::string_view kSuccessorName = "barnabas.successor";
 
 std::string partition_metadata_text(const Uuid& topic_id);

@@ -1,20 +1,18 @@
 #include "storage/recovery/log_recovery.h"
 
 #include <algorithm>
-#include <limits>
-#include <utility>
+#include <cerrno>
 
 #include "common/logging.h"
 #include "common/resources/side_by_side.h"
 #include "common/strings/text.h"
 #include "storage/damage/salvage.h"
-#include "storage/log/sound_batches.h"
+#include "storage/recovery/kept_batches.h"
 
 namespace barnabas::storage {
 namespace {
 
 const Logger recovery_logger("storage.LogLoader");
-constexpr std::size_t kWindowBytes = 1 << 20;
 
 }  // namespace
 
@@ -74,60 +72,25 @@ StorageResult<void> LogLoader::Recovery::read(Scan& scan) {
   segment.reset_indexes();
   segment.set_durable(false);
   scan.end_offset = segment.base_offset();
-  const std::int64_t size = segment.size();
   auto file = segment.file();
   if (!file) return log_.folder().io_failure(file.error());
-  BatchScanner scanner(**file, 0, size, BatchScanner::Depth::kWhole, kWindowBytes);
-  for (;;) {
-    const auto outcome = scanner.next();
-    if (!outcome) return log_.folder().io_failure(outcome.error());
-    scan.good_bytes = scanner.position();
-    if (*outcome == ScanOutcome::kEnd) return {};
-    if (*outcome == ScanOutcome::kLegacy) {
-      const auto old = is_message_set(**file, scanner.position(), size);
-      if (!old) return log_.folder().io_failure(old.error());
-      if (*old)
-        return fail(
-            StorageErrorCode::kUnsupportedFormat,
-            concat(segment.path(".log"), " holds message sets of magic 0 or 1, which are not supported"));
-    }
-    const records::BatchView& batch = scanner.batch();
-    if (*outcome != ScanOutcome::kBatch)
-      scan.fault = "a batch is truncated or invalid";
-    else if (!batch.crc_is_valid())
-      scan.fault = "a batch has a wrong CRC";
-    else if (batch.last_offset_delta() < 0 || batch.last_offset() < scan.end_offset ||
-             batch.last_offset() - segment.base_offset() > std::numeric_limits<std::int32_t>::max())
-      scan.fault = "offsets do not continue the log";
-    else if (auto done = compare_with_neighbors(scan, scanner); !done)
-      return log_.folder().io_failure(done.error());
-    if (!scan.fault.empty()) return {};
-    const auto noted = segment.note_batch(scanner.position(), scanner.batch_end() - scanner.position(),
-                                          batch.last_offset(), batch.max_timestamp());
+  KeptBatches batches(**file, loader_.stored(segments_, scan.index), 0, segment.base_offset());
+  while (scan.fault.empty()) {
+    const auto batch = batches.next();
+    if (!batch && batch.error().code == ENOTSUP)
+      return fail(
+          StorageErrorCode::kUnsupportedFormat,
+          concat(segment.path(".log"), " holds message sets of magic 0 or 1, which are not supported"));
+    if (!batch) return log_.folder().io_failure(batch.error());
+    scan.good_bytes = batches.position();
+    scan.fault = batches.fault();
+    if (*batch == nullptr) break;
+    const auto noted = segment.note_batch(batches.position(), std::ssize((*batch)->bytes()),
+                                          (*batch)->last_offset(), (*batch)->max_timestamp());
     if (!noted) return log_.folder().io_failure(noted.error());
-    scan.end_offset = batch.next_offset();
-    if (auto done = note(scan, batch); !done) return done;
-    if (scan.joined && !scan.fault.empty()) return {};
+    scan.end_offset = batches.next_offset();
+    if (auto done = note(scan, **batch); !done) return done;
   }
-}
-
-// The CRC covers neither the base offset nor the leader epoch. If one of them were too high, this log would
-// win an election as the most recent one.
-IoResult<void> LogLoader::Recovery::compare_with_neighbors(Scan& scan, const BatchScanner& scanner) const {
-  const records::BatchView& batch = scanner.batch();
-  const bool is_after_gap = batch.base_offset() > scan.end_offset;
-  const bool had_gap = std::exchange(scan.has_gap, scan.has_gap || is_after_gap);
-  const std::int32_t epoch = batch.leader_epoch(), before = std::exchange(scan.last_epoch, epoch);
-  if (scan.end_offset < loader_.synced_ || (!is_after_gap && epoch == before)) return {};
-  const auto next = scanner.peek_next();
-  if (!next) return std::unexpected(next.error());
-  const bool is_last = !*next && scan.index + 1 == segments_.size();
-  if (is_after_gap && (*next ? (*next)->base_offset < batch.next_offset() : is_last && !had_gap))
-    scan.fault = "a batch has a wrong offset";
-  // Epochs can go back for good, after a restore of older metadata. A single batch out of line is damaged.
-  const std::int32_t after = *next ? (*next)->leader_epoch : -1;
-  if (epoch != -1 && after != -1 && before <= after && (epoch < before || epoch > after))
-    scan.fault = "a batch has a wrong leader epoch";
   return {};
 }
 
@@ -227,7 +190,7 @@ StorageResult<void> LogLoader::Recovery::finish(Scan& scan) {
   auto file = segment.file();
   if (!file) return log_.folder().io_failure(file.error());
   // A full disk must not keep the log from opening.
-  if (auto done = set_aside(log_.files(), loader_.directory_, loader_.end_offset_, **file, scan.good_bytes,
+  if (auto done = set_aside(log_.files(), log_.directory(), loader_.end_offset_, **file, scan.good_bytes,
                             segment.size());
       !done && !done.error().is_no_space())
     return log_.folder().io_failure(done.error());

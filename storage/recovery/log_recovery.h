@@ -31,8 +31,6 @@ class LogLoader::Recovery {
     std::int64_t good_bytes = 0;   // the file's prefix that has only good batches
     std::string_view fault;        // why the scan stopped; empty if the whole segment is good
     std::int64_t first_last = -1;  // last offset of the first batch; -1 without one
-    bool has_gap = false;          // between the offsets of its batches so far
-    std::int32_t last_epoch = -1;  // of the batch before
     struct EpochRun {
       EpochEntry entry;
       bool is_confirmed = false;  // by a second batch
@@ -46,7 +44,6 @@ class LogLoader::Recovery {
   void work();
   StorageResult<void> recover(Scan& scan);
   StorageResult<void> read(Scan& scan);
-  IoResult<void> compare_with_neighbors(Scan& scan, const BatchScanner& scanner) const;
   StorageResult<void> note(Scan& scan, const records::BatchView& batch);
   // Waits until all segments before are done, then checks that this one continues them. False if the log ends
   // before this segment.

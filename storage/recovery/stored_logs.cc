@@ -51,22 +51,6 @@ LogOpenOptions Checkpoints::options_of(const TopicPartition& partition, bool is_
           .cleaned_offset = offset_in(cleaned_offsets)};
 }
 
-std::int64_t apply_inventory(LogOpenOptions& options, std::optional<Inventory>& inventory) {
-  // The earlier start has ended before it knew which records were synced.
-  if (inventory && inventory->has_only_damage()) inventory.reset();
-  if (inventory) options.log_start_offset = inventory->start;
-  if (options.clean) return INT64_MAX;
-  if (!inventory) return options.is_always_synced ? INT64_MAX - 1 : options.recovery_point;
-  options.recovery_point = std::min(options.recovery_point, inventory->end);
-  return inventory->end;
-}
-
-bool confirm_epochs(Inventory& inventory, const LeaderEpochCache& epochs) {
-  const bool are_same = inventory.crc_of(epochs) == inventory.epochs_crc;
-  if (!are_same) inventory.is_whole = false;
-  return are_same;
-}
-
 std::optional<bool> lists_aborts(const std::optional<Inventory>& inventory, std::int64_t base_offset,
                                  std::span<const AbortedEntry> aborted) {
   const Inventory::Listed* listed = inventory ? inventory->find(base_offset) : nullptr;

@@ -1,4 +1,4 @@
-// How a start reads the logs of a log directory. `barnabas storage check` follows the same rules.
+// How a start and `barnabas storage check` read the names and checkpoints of a log directory.
 #pragma once
 
 #include <cstdint>
@@ -29,12 +29,6 @@ struct Checkpoints {
   LogOpenOptions options_of(const TopicPartition& partition, bool is_clean) const;
 };
 
-// Corrects `options` by the inventory, which has a checksum and changes before the log does. Drops an
-// inventory that has only damage. Returns the offset below which no record can have been lost in a crash.
-std::int64_t apply_inventory(LogOpenOptions& options, std::optional<Inventory>& inventory);
-// False if the inventory has other epochs. It then counts as partial, because it may be a copy from before a
-// truncation.
-bool confirm_epochs(Inventory& inventory, const LeaderEpochCache& epochs);
 // Whether the inventory has these aborted transactions for a segment; nullopt if it does not list the
 // segment.
 std::optional<bool> lists_aborts(const std::optional<Inventory>& inventory, std::int64_t base_offset,

@@ -14,11 +14,11 @@ namespace {
 
 // True if the batches may go on at the inventory's end. Those that a truncation has removed there have an
 // earlier leader epoch than the batches that replaced them.
-IoResult<bool> may_continue(FileSystem& files, const std::string& directory, const Inventory& inventory) {
+IoResult<bool> may_continue(const PlannedFolder& folder, const Inventory& inventory) {
   if (inventory.segments.empty()) return true;
   std::int32_t epoch = -1;
   for (const std::int64_t base : {inventory.segments.back().base_offset, inventory.end}) {
-    const auto file = files.open(join_path(directory, file_name(base, ".log")), OpenMode::kRead);
+    const auto file = folder.open(file_name(base, ".log"));
     if (!file && file.error().is_not_found()) return base != inventory.end;
     const auto size = file ? (*file)->size() : std::unexpected(file.error());
     if (!size) return std::unexpected(size.error());
@@ -35,8 +35,8 @@ IoResult<bool> may_continue(FileSystem& files, const std::string& directory, con
 }
 
 // False if that is not known.
-bool ends_by(FileSystem& files, const std::string& path, std::int64_t offset) {
-  const auto file = files.open(path, OpenMode::kRead);
+bool ends_by(const PlannedFolder& folder, const std::string& name, std::int64_t offset) {
+  const auto file = folder.open(name);
   const auto size = file ? (*file)->size() : std::unexpected(file.error());
   if (!size) return false;
   BatchScanner scanner(**file, 0, *size, BatchScanner::Depth::kHeaders);
@@ -48,14 +48,14 @@ bool ends_by(FileSystem& files, const std::string& path, std::int64_t offset) {
 }
 
 // The end offset of a closed segment, if its last batches are sound and have no gap.
-std::optional<std::int64_t> gapless_end(FileSystem& files, const std::string& directory, std::int64_t base) {
+std::optional<std::int64_t> gapless_end(const PlannedFolder& folder, std::int64_t base) {
   // The last but one entry of the index, so that another batch confirms the offset of the last one.
   std::array<std::uint8_t, 16> entries{};
-  const auto index = files.open(join_path(directory, file_name(base, ".index")), OpenMode::kRead);
+  const auto index = folder.open(file_name(base, ".index"));
   if (const std::int64_t size = index ? (*index)->size().value_or(0) : 0; size >= std::ssize(entries))
     if (!(*index)->read_at(size - std::ssize(entries), entries)) return std::nullopt;
   const std::int64_t position = load_be<std::uint32_t>(entries.data() + 4);
-  const auto file = files.open(join_path(directory, file_name(base, ".log")), OpenMode::kRead);
+  const auto file = folder.open(file_name(base, ".log"));
   const auto size = file ? (*file)->size() : std::unexpected(file.error());
   if (!size || position >= *size) return std::nullopt;
   std::optional<std::int64_t> end;
@@ -127,31 +127,28 @@ IoResult<SegmentFindings> StoredSegment::check(File& file, const LeaderEpochCach
   return findings;
 }
 
-std::set<std::int64_t> find_unlisted_losses(FileSystem& files, const std::string& directory,
-                                            const std::set<std::string>& names,
+std::set<std::int64_t> find_unlisted_losses(const PlannedFolder& folder,
                                             const std::optional<Inventory>& inventory,
                                             std::int64_t synced_offset, bool may_be_compacted) {
   // An interrupted compaction can leave indexes without their segment. A deletion does so only at the ends.
   const auto is_swap = [](const std::string& name) { return name.ends_with(".swap"); };
-  if ((inventory && !inventory->has_only_damage()) || std::ranges::any_of(names, is_swap)) return {};
-  const auto has_bytes = [&](const std::string& name) {
-    return names.contains(name) && files.info(join_path(directory, name)).value_or(FileInfo()).size > 0;
-  };
+  if (inventory || std::ranges::any_of(folder.names(), is_swap)) return {};
+  const auto has_bytes = [&](const std::string& name) { return folder.size_of(name).value_or(0) > 0; };
   // Kafka's copy of a log that was once compacted has gaps between its segments, and no other sign of that.
-  const bool is_own = !inventory && names.contains(std::string(kInventoryName));
+  const bool is_own = folder.has(kInventoryName);
   std::set<std::int64_t> lost, suspects;
   std::string before;  // the last segment with records
-  for (const std::string& name : names) {
+  for (const std::string& name : folder.names()) {
     if (const auto base = offset_of_file(name, ".log")) {
       if (*base > synced_offset) break;
       lost.merge(suspects);
       if (is_own && !may_be_compacted && !before.empty())
-        if (const auto end = gapless_end(files, directory, *offset_of_name(before)); end && end < base)
+        if (const auto end = gapless_end(folder, *offset_of_name(before)); end && end < base)
           lost.insert(*end);
       if (has_bytes(name)) before = name;
     } else if (const auto indexed = offset_of_file(name, ".timeindex");
                indexed && !before.empty() && offset_of_name(before) != indexed && has_bytes(name) &&
-               ends_by(files, join_path(directory, before), *indexed)) {
+               ends_by(folder, before, *indexed)) {
       suspects.insert(*indexed);
     }
   }
@@ -162,50 +159,47 @@ IoResult<SwapFindings> examine_swap(File& file, std::int64_t base_offset, std::i
                                     const std::optional<Inventory>& inventory) {
   const auto size = file.size();
   if (!size) return std::unexpected(size.error());
-  SwapFindings found{base_offset, *size == 0};
+  SwapFindings found{.next_offset = base_offset, .is_confirmed = *size > 0};
   if (inventory) {
     // Only the listed size shows a cut between two batches.
     const Inventory::Listed* listed = inventory->find(base_offset);
-    found.is_doubtful = listed == nullptr || listed->bytes != *size;
+    found.is_confirmed = listed != nullptr && listed->bytes == *size;
     limit = std::min(limit, inventory->next_base(base_offset));
   }
   BatchScanner scanner(file, 0, *size, BatchScanner::Depth::kWhole, 1 << 16);
   for (;;) {
     const auto outcome = scanner.next();
     if (!outcome) return std::unexpected(outcome.error());
-    found.is_doubtful |= *outcome == ScanOutcome::kInvalid || *outcome == ScanOutcome::kLegacy;
+    found.is_damaged |= *outcome == ScanOutcome::kInvalid || *outcome == ScanOutcome::kLegacy;
     if (*outcome != ScanOutcome::kBatch) return found;
     const records::BatchView& batch = scanner.batch();
     // Only a sound batch shows which segments are sources.
     if (batch.crc_is_valid() && batch.base_offset() >= found.next_offset && batch.next_offset() <= limit)
       found.next_offset = batch.next_offset();
     else
-      found.is_doubtful = true;
+      found.is_damaged = true;
   }
 }
 
-IoResult<bool> is_stray_segment(FileSystem& files, const std::string& directory,
-                                const std::optional<Inventory>& inventory, const LogOpenOptions& options,
-                                std::int64_t base_offset, std::int64_t bytes) {
+IoResult<bool> is_stray_segment(const PlannedFolder& folder, const std::optional<Inventory>& inventory,
+                                const LogOpenOptions& options, std::int64_t base_offset, std::int64_t bytes) {
   if (!inventory) return false;
   if (base_offset >= inventory->end) {
     // The inventory or the mark of a clean stop may be an old copy, so checkpoints and batches must agree.
     if (!options.clean || options.recovery_point != inventory->end ||
         options.high_watermark > inventory->end || (bytes == 0 && base_offset == inventory->end))
       return false;
-    const auto continues = may_continue(files, directory, *inventory);
+    const auto continues = may_continue(folder, *inventory);
     return continues ? IoResult<bool>(!*continues) : continues;
   }
   const Inventory::Listed* before = inventory->listed_around(base_offset);
   if (before == nullptr || bytes == 0) return before != nullptr;
-  const auto file = files.open(join_path(directory, file_name(before->base_offset, ".log")), OpenMode::kRead);
+  const auto file = folder.open(file_name(before->base_offset, ".log"));
   if (!file && file.error().is_not_found()) return false;
   const auto size = file ? (*file)->size() : std::unexpected(file.error());
   if (!size) return std::unexpected(size.error());
   const std::int64_t end = std::min(inventory->next_base(base_offset), inventory->end);
-  if (inventory->is_whole && before->bytes == *size &&
-      exists(files, join_path(directory, file_name(end, ".log"))))
-    return true;
+  if (inventory->is_whole && before->bytes == *size && folder.has(file_name(end, ".log"))) return true;
   SoundBatches batches(**file, {0, *size, before->base_offset, end});
   // The sources of an interrupted compaction are not listed either. A single batch before them may have a
   // damaged offset.

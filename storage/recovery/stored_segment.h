@@ -8,6 +8,7 @@
 
 #include "storage/damage/segment_check.h"
 #include "storage/log/inventory.h"
+#include "storage/recovery/planned_folder.h"
 
 namespace barnabas::storage {
 
@@ -36,17 +37,17 @@ struct StoredSegment {
 };
 
 // For a log without an inventory: the base offsets of synced segments between two others that are missing or
-// empty. `names` are those of the folder's files. A gap shows that in a log that this program has begun and
-// never compacted. Otherwise the time index of the lost segment must have stayed.
-std::set<std::int64_t> find_unlisted_losses(FileSystem& files, const std::string& directory,
-                                            const std::set<std::string>& names,
+// empty. A gap shows that in a log that this program has begun and never compacted. Otherwise the time index
+// of the lost segment must have stayed.
+std::set<std::int64_t> find_unlisted_losses(const PlannedFolder& folder,
                                             const std::optional<Inventory>& inventory,
                                             std::int64_t synced_offset, bool may_be_compacted);
 
 // What a start learns from the result of an interrupted compaction.
 struct SwapFindings {
   std::int64_t next_offset = 0;  // after the last sound batch
-  bool is_doubtful = false;
+  bool is_damaged = false;
+  bool is_confirmed = false;  // The inventory lists its size. Without an inventory: it is not empty.
 };
 
 // Reads a .log.swap file. Its offsets must end at or before `limit`.
@@ -55,8 +56,7 @@ IoResult<SwapFindings> examine_swap(File& file, std::int64_t base_offset, std::i
 
 // True for a segment that is known not to be part of the log: an empty file, or one that a compaction or a
 // truncation has removed and that has come back. It would hide records, revive them or move the log's end.
-IoResult<bool> is_stray_segment(FileSystem& files, const std::string& directory,
-                                const std::optional<Inventory>& inventory, const LogOpenOptions& options,
-                                std::int64_t base_offset, std::int64_t bytes);
+IoResult<bool> is_stray_segment(const PlannedFolder& folder, const std::optional<Inventory>& inventory,
+                                const LogOpenOptions& options, std::int64_t base_offset, std::int64_t bytes);
 
 }  // namespace barnabas::storage

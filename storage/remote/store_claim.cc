@@ -69,7 +69,7 @@ StoreResult<void> StoreClaim::look(const Claimant& own) {
   Heartbeats heartbeats;
   for (const auto& [key, beat] : *all) {
     if (!beat && beat.error().kind == StoreError::Kind::kUnavailable) return std::unexpected(beat.error());
-    // Earlier versions list no members, and may run in this cluster.
+    // A heartbeat of version 1 has no place, so only that of the same broker tells something.
     if (beat && beat->cluster == own.heartbeat.cluster &&
         (!beat->place.is_zero() || beat->broker == own.heartbeat.broker))
       heartbeats.emplace(beat->broker, *beat);

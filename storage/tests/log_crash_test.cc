@@ -7,6 +7,7 @@
 #include <cerrno>
 
 #include "common/logging.h"
+#include "storage/directories/directory_check.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/segment.h"
 #include "storage/tests/log_checks.h"
@@ -91,9 +92,12 @@ void check_after_crash(Machine& machine, const History& history, CrashLoss loss)
   LogOpenOptions options{.clean = history.done && loss != CrashLoss::kRandom,
                          .recovery_point = history.durable};
   options.log_start_offset = history.start;
+  const ExaminedLog examined = examine_log(machine.files, machine.harness.directory, options);
   auto opened = machine.harness.open(options);
   ASSERT_TRUE(opened) << opened.error().to_string();
   Log& log = **opened;
+  EXPECT_EQ(examined.start_offset, log.log_start_offset()) << "CheckForetellsTheStart";
+  EXPECT_EQ(examined.end_offset, log.log_end_offset()) << "CheckForetellsTheStart";
   log.set_high_watermark(log.log_end_offset());
   const std::int64_t kept = loss == CrashLoss::kNothing ? history.acknowledged : history.durable;
   EXPECT_GE(log.log_end_offset(), kept) << "AcknowledgedIsKept";

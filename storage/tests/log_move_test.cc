@@ -26,9 +26,9 @@ class LogMove : public ::testing::Test {
   }
   void TearDown() override { set_log_level(LogLevel::kInfo); }
 
-  void start() {
+  void start(std::vector<std::string> directories = {"/d1", "/d2"}) {
     LogManagerConfig config;
-    config.directories = {"/d1", "/d2"};
+    config.directories = std::move(directories);
     logs = std::make_unique<LogManager>(files, clock, *random, config);
     ASSERT_TRUE(logs->open_directories("cluster", 1));
     const auto loaded = logs->load(plan);
@@ -485,23 +485,41 @@ TEST_F(LogMove, ACopyThatAKillLeftWithoutItsTopicIdGetsIt) {
   EXPECT_TRUE(files.content("/d2/moved.x-y-3/partition.metadata"));
 }
 
-TEST_F(LogMove, OfTwoCopiesTheOneThatTheMetadataNamesIsLoadedIfItIsNewer) {
-  fill(*open_log(), 2);
-  assigned = logs->directory_of(kMoved).value();
-  files.put("/d2/replication-offset-checkpoint", as_bytes("0\n1\nmoved.x-y 3 0\n"));
-  files.put("/d2/moved.x-y-3/partition.metadata", *files.content("/d1/moved.x-y-3/partition.metadata"));
+TEST_F(LogMove, ADirectoryThatReturnsToTheSettingsHasTheOlderCopy) {
+  fill(*open_log(), 1);
+  const Uuid first = logs->directory_of(kMoved).value();
   logs.reset();
-  {
-    LogManagerConfig config;
-    config.directories = {"/d1", "/d2"};
-    LogManager refusing(files, clock, *random, config);
-    ASSERT_TRUE(refusing.open_directories("cluster", 1));
-    EXPECT_FALSE(refusing.load(plan)) << "The other copy is not older.";
-  }
-  ASSERT_TRUE(files.set_modified_ms("/d1/moved.x-y-3/partition.metadata", INT64_MAX / 2));
-  ASSERT_NO_FATAL_FAILURE(restart(CrashLoss::kNothing));
+  ASSERT_NO_FATAL_FAILURE(start({"/d2", "/d3"}));
+  fill(*logs->get_or_create(kMoved, Uuid::reserved(150), log_config, first).value(), 2);
+  ASSERT_TRUE(logs->begin_move(kMoved, "/d3").value());
+  ASSERT_TRUE(logs->finish_move(kMoved));
+  assigned = logs->directory_of(kMoved).value();
+  logs.reset();
+  ASSERT_NO_FATAL_FAILURE(start({"/d1", "/d2", "/d3"}));
   EXPECT_EQ(open_log()->log_end_offset(), 6);
-  EXPECT_TRUE(partitions_in("/d2").at(0).ends_with("-stray"));
+  EXPECT_TRUE(partitions_in("/d1").at(0).ends_with("-stray"));
+}
+
+TEST_F(LogMove, OfAFolderAndAnOperatorsCopyNeitherIsChosen) {
+  for (const bool is_successor : {false, true})
+    for (const bool is_copy_named : {false, true})
+      for (const std::int64_t copied_ms : {std::int64_t{0}, INT64_MAX / 2}) {
+        logs.reset();
+        for (const std::string& path : {"/d1", "/d2"}) ASSERT_TRUE(remove_tree(files, path));
+        ASSERT_NO_FATAL_FAILURE(start());
+        const Uuid gone = is_successor ? Uuid::reserved(160) : Uuid();
+        fill(*logs->get_or_create(kMoved, Uuid::reserved(150), log_config, gone).value(), 2);
+        assigned = logs->log_dirs().online_ids().at(is_copy_named ? 1 : 0);
+        logs.reset();
+        for (const std::string& path : files.paths()) {
+          if (!path.starts_with("/d1/moved")) continue;
+          files.put("/d2" + path.substr(3), *files.content(path));
+          ASSERT_TRUE(files.set_modified_ms("/d2" + path.substr(3), copied_ms));
+        }
+        LogManager refusing(files, clock, *random, {.directories = {"/d1", "/d2"}});
+        ASSERT_TRUE(refusing.open_directories("cluster", 1));
+        EXPECT_FALSE(refusing.load(plan)) << is_successor << is_copy_named << copied_ms;
+      }
 }
 
 TEST_F(LogMove, AnOlderCopyWithADamagedIdDoesNotPreventTheStart) {

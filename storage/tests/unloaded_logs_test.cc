@@ -121,9 +121,9 @@ TEST_F(Unloaded, DamagedTopicIdDoesNotMakeAStray) {
   plan.is_stray = [](const TopicPartition&, const Uuid& id) {
     return !id.is_zero() && id != Uuid::reserved(150);
   };
+  plan.topic_id_of = [](const std::string&) { return Uuid::reserved(150); };
   files.set_capacity(0);
   ASSERT_TRUE(start());
-  ASSERT_EQ(logs->find(kUnloadedA), nullptr);
   files.set_capacity(INT64_MAX);
   EXPECT_EQ(create(kUnloadedA)->log_end_offset(), 3);
 }

@@ -9,6 +9,7 @@
 
 #include "storage/damage/log_checker.h"
 #include "storage/damage/log_repair.h"
+#include "storage/directories/directory_check.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/log_timestamps.h"
 #include "storage/tests/support.h"
@@ -103,9 +104,12 @@ struct DamagedLog {
     for (const std::string& path : files.paths()) old[path] = *files.content(path);
   }
 
-  StorageResult<void> open() {
+  LogOpenOptions options() const {
     const bool clean = stop == Stop::kClean;
-    auto opened = harness.open({.clean = clean, .recovery_point = clean ? end_offset : end_offset - 1});
+    return {.clean = clean, .recovery_point = clean ? end_offset : end_offset - 1};
+  }
+  StorageResult<void> open() {
+    auto opened = harness.open(options());
     if (!opened) return std::unexpected(opened.error());
     log = *opened;
     log->set_high_watermark(log->log_end_offset());
@@ -138,10 +142,16 @@ struct DamagedLog {
       files.put(path, *content);
     else
       ASSERT_TRUE(files.remove_file(path));
+    const ExaminedLog examined = examine_log(files, harness.directory, options());
     const auto opened = open();
     ASSERT_TRUE(opened) << opened.error().to_string();
     expect_no_retention();
     check_all();
+    // `storage check` has foretold what the node finds.
+    const Damage damage = log->damage().value_or(Damage());
+    EXPECT_EQ(std::ranges::count(examined.findings, FileFinding::Kind::kLostRecords, &FileFinding::kind) > 0,
+              damage.from < damage.to);
+    EXPECT_EQ(examined.end_offset, log->log_end_offset());
     if (!hit.empty()) {
       ASSERT_TRUE(log->is_damaged());
     }

@@ -126,6 +126,21 @@ TEST_F(InventoriedLog, AnOperatorCanGiveTheRecordsToAnotherTopic) {
   EXPECT_EQ(log->topic_id(), harness.topic_id);
 }
 
+TEST_F(InventoriedLog, TheMetadataTellsWhichOfTwoTopicIdsIsRight) {
+  add(0);
+  const Uuid listed = harness.topic_id, distant = Uuid::random(*seeded_random(1));
+  Uuid similar = listed;
+  similar.bytes[3] ^= 1;
+  for (const auto& [stated, right] : {std::pair(distant, listed), {similar, listed}, {similar, similar}}) {
+    ASSERT_TRUE(log->close());
+    files.put(harness.directory + "/partition.metadata", as_bytes(partition_metadata_text(stated)));
+    harness.topic_id = right;
+    crash(CrashLoss::kNothing, {.clean = true});
+    EXPECT_EQ(log->topic_id(), right);
+    EXPECT_EQ(log->log_end_offset(), 1);
+  }
+}
+
 TEST_F(InventoriedLog, TheLastOfTwoDamagesTellsWhereTheIntactRecordsEnd) {
   for (int i = 0; i < 10; ++i) add(0);
   change(2, 70, 0xff);
