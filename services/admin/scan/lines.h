@@ -5,8 +5,7 @@
 
 namespace barnabas::services::scan {
 
-// Marks a line from an encrypted topic. It is within "fields", because earlier importers refuse unknown
-// members.
+// Within "fields", marks a line from an encrypted topic.
 constexpr const char* kWasEncrypted = "@was_encrypted";
 
 // With the line break. Has the stored bytes, and beside them what was decoded and the members of `more`.
