@@ -9,7 +9,7 @@ import pytest
 from faults.load import ROUND_SETTINGS, under_load
 from harness.broker import ROOT
 
-RELEASED = Path(os.environ.get("RELEASED", ROOT / "build/released/9bfd7ca/build/release/barnabas"))
+RELEASED = Path(os.environ.get("RELEASED", ROOT / "build/released/3e80f9a5/build/release/barnabas"))
 
 
 @pytest.fixture(params=["fixed", "changing", "zookeeper"])
