@@ -2,12 +2,15 @@
 
 #include <algorithm>
 
+#include "broker/tiering/leader_tasks.h"
 #include "common/resources/memory_shares.h"
 
 namespace barnabas::broker {
 namespace {
 
 constexpr std::int64_t kLongestMergeMs = 86'400'000, kFewestMergedRounds = 16;
+constexpr std::chrono::seconds kTicketQuestionTime(
+    1);  // The last round of a stop must still write its point.
 
 }  // namespace
 
@@ -150,11 +153,24 @@ void BackupShares::Share::answer(std::int64_t current) {
   if (!awaited && ticket < current) awaited = {current, *end};
 }
 
+// A leader that was replaced without its knowledge lacks records, which the commits of the ticket may follow.
+storage::StoreResult<void> BackupShares::learn_of_successors(std::int64_t ticket) {
+  const auto may_be_replaced = [ticket](const Share& share) {
+    return share.records && share.ticket < ticket && share.partition->leadership().replica_count > 1;
+  };
+  if (std::ranges::none_of(shares_, [&](const auto& entry) { return may_be_replaced(entry.second); }))
+    return {};
+  return await_newest_image(parts_, kTicketQuestionTime);
+}
+
 bool BackupShares::upload(std::int64_t ticket) {
   if (!writer_) return false;
   const storage::PackWriter::Work all = work();
   writer_->upload_news(all);
-  for (auto& [id, share] : shares_) share.answer(ticket);
+  const auto is_informed = learn_of_successors(ticket);
+  if (!is_informed) rounds_.on_failure(is_informed.error());
+  for (auto& [id, share] : shares_)
+    if (is_informed && share.is_led()) share.answer(ticket);
   update_report();
   return !rounds_.has_time() && std::ranges::any_of(all.logs, &storage::LogBackup::has_news);
 }

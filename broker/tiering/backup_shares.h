@@ -55,6 +55,7 @@ class BackupShares {
   bool add_shares(const storage::KeeperNote& note, const storage::Point* draft, const BackupChoice& choice);
   bool look_at(Share& share, const controller::MetadataImage& image, const BackupChoice& choice);
   storage::PackWriter::Work work();
+  storage::StoreResult<void> learn_of_successors(std::int64_t ticket);
   void update_report();
 
   TieringParts& parts_;

@@ -40,8 +40,8 @@ storage::StoreResult<bool> delete_some_with_topic(TieringParts& parts, const sto
 
 }  // namespace
 
-storage::StoreResult<void> await_newest_image(TieringParts& parts) {
-  client::Requester requester(parts.sender, kQuestionTime);
+storage::StoreResult<void> await_newest_image(TieringParts& parts, std::chrono::seconds timeout) {
+  client::Requester requester(parts.sender, timeout);
   const auto quorum = requester.call(client::describe_quorum());
   if (!quorum) return storage::unavailable(concat("Cannot ask the controller: ", quorum.error().to_string()));
   const std::int64_t committed = quorum->topics.front().partitions.front().high_watermark;

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "broker/replication_quota.h"
+#include "broker/tiering/leader_questions.h"
 #include "broker/tiering/tiering_parts.h"
 #include "common/resources/work_queue.h"
 #include "storage/remote/uploader.h"
@@ -44,7 +45,8 @@ class LeaderTasks {
 };
 
 // No object is deleted by old metadata: this waits for all that the controller has committed by now.
-storage::StoreResult<void> await_newest_image(TieringParts& parts);
+storage::StoreResult<void> await_newest_image(TieringParts& parts,
+                                              std::chrono::seconds timeout = kQuestionTime);
 
 // Deletes some objects of a partition whose topic is not in the metadata. Until `is_final`, the partition
 // stays known, because late uploads may arrive. Blocks.
