@@ -75,7 +75,22 @@ void GroupCommit::finish(const StorageResult<void>& synced) {
   if (synced) committed_();
   const MutexLock lock(mutex_);
   running_ = false;
+  if (!synced && synced.error().code == StorageErrorCode::kNoSpace) try_again_later();
   if (requested_ || !waiters_.empty()) start();
+}
+
+// After a lack of space or descriptors, a checkpoint may sync the records. Their producer's retry is then
+// acknowledged, so they must become readable without another append.
+void GroupCommit::try_again_later() {
+  if (std::exchange(has_timer_, true)) return;
+  scheduler_.after(std::chrono::seconds(1), [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self) return;
+    const MutexLock lock(self->mutex_);
+    self->has_timer_ = false;
+    self->requested_ = true;
+    self->start();
+  });
 }
 
 }  // namespace barnabas::storage

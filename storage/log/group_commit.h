@@ -46,6 +46,7 @@ class GroupCommit : public std::enable_shared_from_this<GroupCommit> {
   void sync_log();
   void finish(const StorageResult<void>& synced);
   void raise();
+  void try_again_later() REQUIRES(mutex_);
 
   const std::shared_ptr<Log> log_;
   Scheduler& scheduler_;
@@ -56,6 +57,7 @@ class GroupCommit : public std::enable_shared_from_this<GroupCommit> {
   std::size_t covered_ GUARDED_BY(mutex_) = 0;  // the first waiters, for which the sync under way suffices
   bool requested_ GUARDED_BY(mutex_) = false;
   bool running_ GUARDED_BY(mutex_) = false;
+  bool has_timer_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace barnabas::storage

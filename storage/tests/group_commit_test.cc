@@ -14,7 +14,10 @@ namespace {
 // A scheduler that runs blocking work when the test calls it.
 class Pool final : public Scheduler {
  public:
-  TimerId after(std::chrono::milliseconds, Task) override { return 0; }
+  TimerId after(std::chrono::milliseconds, Task task) override {
+    timers.push_back(std::move(task));
+    return timers.size();
+  }
   bool cancel(TimerId) override { return false; }
   void run_blocking(const Work&, Task task) override { tasks.push_back(std::move(task)); }
   void run() {
@@ -24,7 +27,7 @@ class Pool final : public Scheduler {
       task();
     }
   }
-  std::deque<Task> tasks;
+  std::deque<Task> tasks, timers;
 };
 
 class Group : public ::testing::Test {
@@ -149,6 +152,23 @@ TEST_F(Group, FailedSyncAcknowledgesNothingAndIsNotTriedAgain) {
     log.reset();
   }
   set_log_level(LogLevel::kInfo);
+}
+
+TEST_F(Group, RecordsBecomeReadableWhenAShortageHasEnded) {
+  const std::int64_t end = write();
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    wait(end);
+    files.fail_at(files.operations() + 2, EMFILE);  // the checkpoint of epochs, after the segment
+    pool.run();
+  }
+  ASSERT_EQ(answers.size(), 2u);
+  ASSERT_EQ(std::ranges::count(answers, "ok"), 0);
+  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_EQ(pool.timers.size(), 1u);
+  pool.timers.front()();
+  pool.run();
+  EXPECT_EQ(log->high_watermark(), end);
+  EXPECT_EQ(rounds, 1);
 }
 
 TEST_F(Group, TruncatedRecordsAreNotAcknowledged) {
