@@ -7,12 +7,18 @@
 #include <system_error>
 #include <utility>
 
+#include "common/encoding/text_encoding.h"
 #include "common/strings/text.h"
 
 namespace barnabas::apps {
+namespace {
+
+constexpr std::size_t kMaxHeldBytes = 256 << 20;
+
+}  // namespace
 
 Result<std::string, std::string> ImportParts::next() {
-  constexpr std::size_t kPartBytes = 1 << 20, kPartRecords = 4000, kMaxLineBytes = 256 << 20;
+  constexpr std::size_t kPartBytes = 1 << 20, kPartRecords = 4000;
   std::size_t end = 0;
   for (std::size_t count = 0; count < kPartRecords;) {
     if (scanned_ < held_.size()) {
@@ -24,10 +30,10 @@ Result<std::string, std::string> ImportParts::next() {
       return std::exchange(held_, {});
     } else if (end > 0 && (held_.size() >= kPartBytes || !has_input())) {
       break;
-    } else if (held_.size() > kMaxLineBytes) {
-      return unexpected(concat("A record has more than ", kMaxLineBytes >> 20, " MiB."));
-    } else if (!read_more()) {
-      return unexpected(concat("The input cannot be read: ", std::generic_category().message(errno), "."));
+    } else if (held_.size() > kMaxHeldBytes) {
+      return unexpected(concat("A record has more than ", kMaxHeldBytes >> 20, " MiB."));
+    } else if (const auto done = read_more(); !done) {
+      return unexpected(concat("The input ", done.error(), "."));
     }
   }
   std::string part = held_.substr(0, end);
@@ -57,13 +63,24 @@ bool ImportParts::has_input() const {
   return ::poll(&wanted, 1, 5) > 0;
 }
 
-bool ImportParts::read_more() {
-  char bytes[1 << 16];
-  const ssize_t count = ::read(input_, bytes, sizeof bytes);
-  if (count < 0) return errno == EINTR;
-  held_.append(bytes, static_cast<std::size_t>(count));
-  is_at_end_ = count == 0;
-  return true;
+// UTF-16 cannot be cut at bytes, so all of it is read and converted at once.
+Result<void, std::string> ImportParts::read_more() {
+  for (char bytes[1 << 16];;) {
+    const ssize_t count = ::read(input_, bytes, sizeof bytes);
+    if (count < 0 && errno == EINTR) continue;
+    if (count < 0) return unexpected("cannot be read: " + std::generic_category().message(errno));
+    held_.append(bytes, static_cast<std::size_t>(count));
+    is_at_end_ = count == 0;
+    if (!held_.starts_with("\xff\xfe") && !held_.starts_with("\xfe\xff")) return {};
+    if (is_at_end_) break;
+    if (held_.size() > kMaxHeldBytes)
+      return unexpected(concat("has more than ", kMaxHeldBytes >> 20, " MiB of UTF-16; save it as UTF-8"));
+  }
+  auto text = text_of_file(std::move(held_));
+  if (!text) return unexpected(std::move(text.error()));
+  held_ = std::move(*text);
+  scanned_ = 0;
+  return {};
 }
 
 }  // namespace barnabas::apps

@@ -22,7 +22,7 @@ class ImportParts {
  private:
   bool ends_record(char byte);
   bool has_input() const;
-  bool read_more();
+  Result<void, std::string> read_more();
 
   const int input_;
   std::string held_;

@@ -76,7 +76,7 @@ class Payloads {
       std::string delimiter = line.value("--payload-delimiter").value_or("\\n");
       if (delimiter == "\\n") delimiter = "\n";
       print_line("Reading payloads from: ", std::filesystem::absolute(*file).string());
-      const std::string text = std::filesystem::exists(*file) ? read_data_file(*file) : "";
+      const std::string text = std::filesystem::exists(*file) ? read_text_file(*file) : "";
       for (std::size_t begin = 0; begin < text.size();) {
         const std::size_t end =
             delimiter.empty() ? begin + 1 : std::min(text.find(delimiter, begin), text.size());

@@ -28,10 +28,6 @@ std::string read_text_file(const std::string& path) {
   return content_or_throw(read_file_text(path, FileKind::kAny, kMaxDataBytes), path);
 }
 
-std::string read_data_file(const std::string& path) {
-  return content_or_throw(read_file_bytes(path, FileKind::kAny, kMaxDataBytes), path);
-}
-
 Properties read_command_config(const std::optional<std::string>& file) {
   if (!file) return {};
   return content_or_throw(SettingsText::read(*file), *file).detected();
