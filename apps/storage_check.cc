@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <map>
 
 #include "apps/storage_tool.h"
 #include "common/strings/text.h"
@@ -13,6 +14,7 @@
 #include "storage/directories/directory_check.h"
 #include "storage/directories/log_directory.h"
 #include "storage/files/posix_file_system.h"
+#include "storage/recovery/stored_logs.h"
 
 namespace barnabas::apps {
 namespace {
@@ -122,6 +124,25 @@ FileFindings compare_identities(storage::FileSystem& files, std::span<const std:
   return findings;
 }
 
+// Only a start has the metadata, which may tell between two folders of a partition.
+FileFindings compare_folders(storage::FileSystem& files, std::span<const std::string> directories) {
+  FileFindings findings;
+  std::map<std::string, std::string> found;  // the directories, by the name of the folder
+  for (const std::string& path : directories)
+    for (const auto& entry : files.list(path).value_or(std::vector<storage::DirectoryEntry>())) {
+      const std::string folder = storage::join_path(path, entry.name);
+      if (!entry.is_directory || !storage::partition_of_directory(entry.name) ||
+          storage::is_foreign_folder(files, folder))
+        continue;
+      if (const std::string& first = found.try_emplace(entry.name, path).first->second; first != path)
+        findings.push_back(
+            {FindingKind::kUnusable, folder, concat(first, " has the same partition"),
+             "If one folder is of a deleted topic, or the node has replaced it, it gets the suffix "
+             "-stray. Otherwise the node does not start: move one out of its log directory."});
+    }
+  return findings;
+}
+
 const char* label_of(FindingKind kind) {
   switch (kind) {
     case FindingKind::kLostRecords:
@@ -170,6 +191,7 @@ int check_storage(std::span<const std::string> directories, std::optional<std::i
     locks.push_back(std::move(*lock));
   }
   std::size_t logs = 0, damaged = print_findings(compare_identities(*files, directories, node_id));
+  damaged += print_findings(compare_folders(*files, directories));
   for (const std::string& path : directories) {
     const auto found = storage::examine_directory(*files, path);
     if (!found) return refuse_check(found.error().to_string());

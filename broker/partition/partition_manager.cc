@@ -210,6 +210,15 @@ std::shared_ptr<Partition> PartitionManager::open(const controller::TopicImage& 
   Uuid directory = image.directory_of(broker_id_);
   // No directory is assigned yet, or the cluster is older than KIP-858: the log manager selects one.
   if (!controller::names_directory(directory)) directory = {};
+  // The disk may only be unmounted. An empty log would give out the offsets of its records again.
+  if (image.replicas.size() == 1 && !rules->has_backup && !rules->log->is_tiered &&
+      directory != controller::kDirectoryLost && logs_.lacks_directory_of(name, directory)) {
+    manager_logger.error("The only replica of ", name, " is in the log directory with the id ", directory,
+                         ", which is missing. Mount it and restart the broker. To go on without its records, "
+                         "create an empty folder ",
+                         name, " in a log directory before the restart");
+    return nullptr;
+  }
   auto log = logs_.get_or_create(name, topic.id, rules->log, directory, is_new);
   if (!log) {
     // A full disk is logged only once, because the creation is retried until there is space.

@@ -160,7 +160,7 @@ class LogExamination {
     is_torn_ = true;
     result_.end_offset = std::max(result_.end_offset, offset);
     add(FindingKind::kTornEnd, name, concat("the data from offset ", offset, " on is incomplete"),
-        "It was not synced when the node stopped. A start ends the log there.");
+        "It was not known to be synced when the node stopped. A start ends the log there.");
   }
 
   void check_aborts(std::int64_t base) {

@@ -291,6 +291,7 @@ StorageResult<LoadReport> LogManager::load(const LoadPlan& plan) {
   take_up_moves(plan);
   log_dirs_.sync_removals();
   loaded_ = true;
+  has_started_with_logs_ = loading.loaded > 0;
   files_.end_start();
   // The journal's checkpoint needs these records on disk, and so does a leader with flush.messages.
   for (const auto& directory : log_dirs_.all())
@@ -454,6 +455,13 @@ StorageResult<void> LogManager::set_aside(LogDirectory& directory, const TopicPa
 
 // --- creation and removal ---
 
+bool LogManager::lacks_directory_of(const TopicPartition& partition, const Uuid& directory_id) const {
+  if (!has_started_with_logs_ || directory_id.is_zero()) return false;
+  const LogTable::Entry entry = table_.entry_of(partition);
+  return !entry.current && !entry.unloaded && log_dirs_.offline_paths().empty() &&
+         std::ranges::count(log_dirs_.online_ids(), directory_id) == 0;
+}
+
 StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartition& partition,
                                                               const Uuid& topic_id,
                                                               std::shared_ptr<const LogConfig> config,
@@ -494,8 +502,9 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
     return std::unexpected(to_storage_error(made.error()));
   }
   // A directory that is offline, or is no longer in log.dirs, may have an older folder of the partition.
-  if (!log_dirs_.offline_paths().empty() || (!directory_id.is_zero() && directory_id != directory->id()))
-    mark_as_successor(files_, path, directory->id());
+  const bool is_successor =
+      !log_dirs_.offline_paths().empty() || (!directory_id.is_zero() && directory_id != directory->id());
+  if (is_successor) mark_as_successor(files_, path, directory->id());
   auto log =
       open_log(environment_, {partition, topic_id, path}, std::move(config), {.is_new = true, .clean = true});
   if (!log) {
@@ -503,7 +512,7 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
     return log;
   }
   // The journal would not restore the mark. On a full disk, the first flush needs the reserve.
-  if (config_.uses_journal && log_dirs_.offline_paths().empty() && !files_.is_shared(path) &&
+  if (config_.uses_journal && !is_successor && !files_.is_shared(path) &&
       files_.has_reserve_for(directory->path(), directory->partition_count + 1))
     (*log)->journal().use_from_start(*directory->journal);
   else

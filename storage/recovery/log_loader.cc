@@ -382,7 +382,8 @@ StorageResult<void> LogLoader::update_inventory() {
   else
     log_.inventory().assume({.start = log_.local_start_offset()});
   log_.inventory().distrust_checkpoints_to(checkpointed_end_);
-  const bool is_outdated = inventory_ && (recovered_ || inventory_->end > end_offset_);
+  const bool is_outdated =
+      inventory_ && (recovered_ || inventory_->end > end_offset_ || inventory_->topic_id != plan_.topic_id);
   // Only with an inventory can the next recovery tell the gaps of this log from those of a crash.
   const bool accepts_gaps =
       log_.config()->cleanup_compact || (!options_.recovery_point_known && !options_.is_always_synced);

@@ -1,11 +1,13 @@
 """Disks that lose all or some of their data."""
 import random
 import shutil
+import subprocess
 import time
 
 import pytest
 
 from harness import calls
+from harness.broker import PROGRAM, Broker, run
 from harness.nodes import REPLICATED
 from harness.waiting import eventually, throughout, wait
 
@@ -232,3 +234,38 @@ def test_min_insync_replicas_follows_the_settings_file(new_cluster):
         cluster[2].stop()
         assert calls.produce(cluster[1].address, "orders") == answer
         cluster.start()
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize("cure", ["mount", "give up"])
+def test_an_only_replica_on_an_unmounted_disk_takes_no_record(tmp_path, cure):
+    disks = [tmp_path / "first", tmp_path / "second"]
+    broker = Broker(tmp_path, {"log.dirs": ",".join(map(str, disks))})
+
+    def write(topic):
+        return subprocess.run([PROGRAM, "console-producer", "--bootstrap-server", broker.address, "--sync",
+                               "--topic", topic, "--max-block-ms", "1500",
+                               "--message-send-max-retries", "0"],
+                              input=b"a\n", capture_output=True, timeout=60, check=False).stderr == b""
+
+    with broker:
+        for topic in ("one", "two"):
+            run(PROGRAM, "topic", "create", topic, "-b", broker.address)
+            assert write(topic)
+    [kept], [away] = ([folder.name[:3] for folder in disk.glob("???-0")] for disk in disks)
+    disks[1].rename(tmp_path / "unmounted")
+    with broker:
+        assert write(kept) and not write(away)
+        assert f"The only replica of {away}-0" in broker.log()
+    if cure == "mount":
+        shutil.rmtree(disks[1])
+        (tmp_path / "unmounted").rename(disks[1])
+    else:
+        (disks[1] / f"{away}-0").mkdir()
+    with broker:
+        assert write(away)
+        assert broker.tool(f"get-offsets --topic {away}").strip() == f"{away}:0:{2 if cure == 'mount' else 1}"
+    shutil.copytree(disks[0] / f"{kept}-0", disks[1] / f"{kept}-0")
+    checked = subprocess.run([PROGRAM, "storage", "check", *disks], capture_output=True, text=True,
+                             check=False)
+    assert checked.returncode == 1 and "has the same partition" in checked.stdout

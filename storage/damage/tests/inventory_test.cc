@@ -124,6 +124,9 @@ TEST_F(InventoriedLog, AnOperatorCanGiveTheRecordsToAnotherTopic) {
   files.put(harness.directory + "/partition.metadata", as_bytes(partition_metadata_text(harness.topic_id)));
   crash(CrashLoss::kNothing, {.clean = true});
   EXPECT_EQ(log->topic_id(), harness.topic_id);
+  ASSERT_TRUE(log->close() && files.remove_file(harness.directory + "/partition.metadata"));
+  crash(CrashLoss::kNothing, {.clean = true});
+  EXPECT_EQ(log->topic_id(), harness.topic_id);
 }
 
 TEST_F(InventoriedLog, TheMetadataTellsWhichOfTwoTopicIdsIsRight) {
