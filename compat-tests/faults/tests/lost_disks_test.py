@@ -244,8 +244,8 @@ def test_an_only_replica_on_an_unmounted_disk_takes_no_record(tmp_path, cure):
 
     def write(topic):
         return subprocess.run([PROGRAM, "console-producer", "--bootstrap-server", broker.address, "--sync",
-                               "--topic", topic, "--max-block-ms", "1500",
-                               "--message-send-max-retries", "0"],
+                               "--topic", topic, "--request-timeout-ms", "2000",
+                               "--command-property", "delivery.timeout.ms=4000"],
                               input=b"a\n", capture_output=True, timeout=60, check=False).stderr == b""
 
     with broker:

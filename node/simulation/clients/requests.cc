@@ -16,6 +16,7 @@
 #include "protocol/messages/offset_commit_response.h"
 #include "protocol/messages/offset_fetch_request.h"
 #include "protocol/messages/offset_fetch_response.h"
+#include "protocol/messages/remove_raft_voter_request.h"
 
 namespace barnabas::node::simulation {
 
@@ -63,6 +64,16 @@ void add_voter(Client& client, const protocol::DescribeQuorumResponse::Partition
     if (observer.replica_id != node || observer.log_end_offset < quorum.high_watermark ||
         observer.replica_directory_id.is_zero())
       continue;
+    // A late request of a disk that is gone may have got the vote.
+    for (const auto& voter : quorum.current_voters) {
+      if (voter.replica_id != node || voter.log_end_offset >= quorum.high_watermark) continue;
+      protocol::RemoveRaftVoterRequest removal;
+      removal.cluster_id = kClusterId;
+      removal.voter_id = node;
+      removal.voter_directory_id = voter.replica_directory_id;
+      note_detail(concat("The operator removes voter ", node));
+      client.ask<protocol::RemoveRaftVoterResponse>(client.any_broker(), removal, 0);
+    }
     protocol::AddRaftVoterRequest request;
     request.cluster_id = kClusterId;
     request.timeout_ms = kWaitMs;
