@@ -15,7 +15,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 MOST_SECONDS = 300  # A thread that waits outside of the scheduler stops all others.
-BUG_CPU_SECONDS = 600
+BUG_CPU_SECONDS = 600  # A search ends when it has found no bug for so long.
 LONE_BUGS = ("overtaking_batch", "uncommitted_state")  # These change the schedule of most seeds.
 REPEATED = 10  # Each seed that this divides runs twice.
 # A run with --check fails unless it has reached all of these.
@@ -94,8 +94,8 @@ def blame(program: str, bugs: list[str], failure: Outcome) -> tuple[list[str], O
 
 def search(program: str, bugs: list[str], first_seed: int, jobs: int) -> list[str]:
     """Returns the missed bugs. A bug is found if a seed fails with it alone, and passes without any."""
-    missed, seeds, spent = list(bugs), itertools.count(first_seed), 0.0
-    while missed and spent < BUG_CPU_SECONDS:
+    missed, seeds, spent, found_at = list(bugs), itertools.count(first_seed), 0.0, 0.0
+    while missed and spent < found_at + BUG_CPU_SECONDS:
         began, active = cpu_seconds(), list(missed)
         outcomes = list(run_seeds(having(program, active), itertools.islice(seeds, 4 * jobs), jobs))
         spent += cpu_seconds() - began
@@ -103,6 +103,7 @@ def search(program: str, bugs: list[str], first_seed: int, jobs: int) -> list[st
             name = "(several bugs)" if len(blamed) > 1 else "".join(blamed) or "(without a bug)"
             print(f"{name:18} {spent:4.0f} s  seed {failure.seed}: {failure.violation():.200}", flush=True)
             missed = [other for other in missed if other != name]
+        found_at = spent if missed != active else found_at
     return missed
 
 
