@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <map>
 
 #include "apps/storage_tool.h"
@@ -134,7 +135,8 @@ FileFindings compare_folders(storage::FileSystem& files, std::span<const std::st
       if (!entry.is_directory || !storage::partition_of_directory(entry.name) ||
           storage::is_foreign_folder(files, folder))
         continue;
-      if (const std::string& first = found.try_emplace(entry.name, path).first->second; first != path)
+      const std::string& first = found.try_emplace(entry.name, path).first->second;
+      if (std::error_code ignored; first != path && !std::filesystem::equivalent(first, path, ignored))
         findings.push_back(
             {FindingKind::kUnusable, folder, concat(first, " has the same partition"),
              "If one folder is of a deleted topic, or the node has replaced it, it gets the suffix "

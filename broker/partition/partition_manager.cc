@@ -211,8 +211,11 @@ std::shared_ptr<Partition> PartitionManager::open(const controller::TopicImage& 
   // No directory is assigned yet, or the cluster is older than KIP-858: the log manager selects one.
   if (!controller::names_directory(directory)) directory = {};
   // The disk may only be unmounted. An empty log would give out the offsets of its records again.
-  if (image.replicas.size() == 1 && !rules->has_backup && !rules->log->is_tiered &&
-      directory != controller::kDirectoryLost && logs_.lacks_directory_of(name, directory)) {
+  const auto may_have_records = [&](std::int32_t broker) {
+    return broker != broker_id_ && (!contains(image.adding_replicas, broker) || contains(image.isr, broker));
+  };
+  if (std::ranges::none_of(image.replicas, may_have_records) && directory != controller::kDirectoryLost &&
+      logs_.lacks_directory_of(name, directory)) {
     manager_logger.error("The only replica of ", name, " is in the log directory with the id ", directory,
                          ", which is missing. Mount it and restart the broker. To go on without its records, "
                          "create an empty folder ",

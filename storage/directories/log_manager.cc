@@ -224,6 +224,8 @@ bool LogManager::prepare_directory(LogDirectory& directory, Loading& loading) {
   const auto entries = files_.list(directory.path());
   if (!entries) return go_offline(entries.error());
   directory.loaded = true;
+  has_used_directory_ |=
+      std::ranges::count(*entries, LogDirectory::kHighWatermarks, &DirectoryEntry::name) > 0;
   for (const DirectoryEntry& entry : *entries) {
     if (!entry.is_directory || entry.name == kMetadataLog || entry.name == kRemoteCache) continue;
     if (is_deleted_partition(entry.name)) {
@@ -291,7 +293,6 @@ StorageResult<LoadReport> LogManager::load(const LoadPlan& plan) {
   take_up_moves(plan);
   log_dirs_.sync_removals();
   loaded_ = true;
-  has_started_with_logs_ = loading.loaded > 0;
   files_.end_start();
   // The journal's checkpoint needs these records on disk, and so does a leader with flush.messages.
   for (const auto& directory : log_dirs_.all())
@@ -456,7 +457,7 @@ StorageResult<void> LogManager::set_aside(LogDirectory& directory, const TopicPa
 // --- creation and removal ---
 
 bool LogManager::lacks_directory_of(const TopicPartition& partition, const Uuid& directory_id) const {
-  if (!has_started_with_logs_ || directory_id.is_zero()) return false;
+  if (!has_used_directory_ || directory_id.is_zero()) return false;
   const LogTable::Entry entry = table_.entry_of(partition);
   return !entry.current && !entry.unloaded && log_dirs_.offline_paths().empty() &&
          std::ranges::count(log_dirs_.online_ids(), directory_id) == 0;

@@ -86,8 +86,8 @@ class LogManager {
 
   // The log of a partition, null if there is none here.
   std::shared_ptr<Log> find(const TopicPartition& partition) const { return table_.find(partition); }
-  // Whether the partition has no folder here, and the node has started with logs but without this directory.
-  // A node without any log has new disks instead.
+  // Whether the partition has no folder here, and the node has kept another log directory, but not this one.
+  // A node that has kept none has new disks instead.
   bool lacks_directory_of(const TopicPartition& partition, const Uuid& directory_id) const;
   // Returns the log. If there is none, creates it in the directory with `directory_id`, or else in the one
   // with the fewest partitions; a cordoned directory is used only if there is no other. `is_new` false means
@@ -211,9 +211,9 @@ class LogManager {
   LogDirectories log_dirs_{files_, table_};  // only keeps the reference while it is constructed
   LogTable table_;  // destroyed first: its logs refer to the directories and their journals
   LogCheckpoints checkpoints_{files_, log_dirs_, table_, config_.sync_all_from};
-  bool loaded_ = false;                 // fixed after load
-  bool has_started_with_logs_ = false;  // the same
-  Mutex creation_;                      // one creation or removal at a time
+  bool loaded_ = false;              // fixed after load
+  bool has_used_directory_ = false;  // from an earlier run; fixed after load
+  Mutex creation_;                   // one creation or removal at a time
   std::unordered_map<TopicPartition, LogDirectory*> preferred_ GUARDED_BY(creation_);
 };
 

@@ -1,4 +1,5 @@
 """Disks that lose all or some of their data."""
+import json
 import random
 import shutil
 import subprocess
@@ -269,3 +270,27 @@ def test_an_only_replica_on_an_unmounted_disk_takes_no_record(tmp_path, cure):
     checked = subprocess.run([PROGRAM, "storage", "check", *disks], capture_output=True, text=True,
                              check=False)
     assert checked.returncode == 1 and "has the same partition" in checked.stdout
+
+
+def test_a_reassignment_does_not_empty_an_only_replica_on_an_unmounted_disk(new_cluster, tmp_path):
+    cluster = new_cluster("fixed")
+    node, disk = cluster[2], tmp_path / "second"
+    node.change({"log.dirs": f"{node.data},{disk}"})
+    cluster.start()
+    for topic in ("one", "two"):
+        cluster.create(topic, [2])
+        cluster.write(topic, 3)
+    away = min(folder.name[:3] for folder in disk.glob("???-0"))
+    node.stop()
+    disk.rename(tmp_path / "unmounted")
+    cluster.launch(2)
+    eventually("it refuses", lambda: f"The only replica of {away}-0" in node.log())
+    plan = tmp_path / "plan.json"
+    moved = {"topic": away, "partition": 0, "replicas": [2, 1]}
+    plan.write_text(json.dumps({"version": 1, "partitions": [moved]}))
+    cluster[1].tool(f"reassign-partitions --execute --reassignment-json-file {plan}")
+    eventually("it refuses again", lambda: node.log().count(f"The only replica of {away}-0") > 1)
+    node.stop()
+    shutil.rmtree(disk)
+    (tmp_path / "unmounted").rename(disk)
+    assert cluster.start().count(away) == 3
