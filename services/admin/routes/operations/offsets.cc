@@ -29,6 +29,8 @@ struct FoundGroup {
 
 FoundGroup find_group(Job& job) {
   FoundGroup group{job.request.parameter("group_id")};
+  // A broker that has not yet learned that it coordinates the group would list none, and refuse a change.
+  job.call(cluster::check_coordinator, group.id);
   group.coordinator = job.call(cluster::find_coordinator, group.id);
   for (const client::GroupListing& one : job.ask(client::list_groups({{group.coordinator, {}}}))) {
     if (one.id != group.id) continue;
