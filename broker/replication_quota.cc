@@ -37,6 +37,11 @@ bool ReplicationQuota::is_exceeded() const {
   return true;
 }
 
+std::int64_t ReplicationQuota::bytes_per_sample() const {
+  const MutexLock lock(mutex_);
+  return rate_ > kUnlimited / limits_.length_ms ? kUnlimited : rate_ * limits_.length_ms / 1000;
+}
+
 bool ReplicationQuota::has_held_back() const {
   const MutexLock lock(mutex_);
   return exceeded_ms_ && clock_.monotonic_ms() - *exceeded_ms_ < limits_.count * limits_.length_ms;

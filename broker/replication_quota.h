@@ -26,6 +26,8 @@ class ReplicationQuota {
   void set_rate(std::int64_t bytes_per_second);
   void record(std::int64_t bytes);
   bool is_exceeded() const;
+  // What the rate allows in the time of one sample. The average forgets what a larger read takes too much.
+  std::int64_t bytes_per_sample() const;
   // Whether is_exceeded() has been true within the time of the samples.
   bool has_held_back() const;
 

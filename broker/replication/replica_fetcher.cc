@@ -158,12 +158,17 @@ std::optional<WantedRecords> ReplicaFetcher::wanted(const Source& source, Time n
   if (is_full && (source.answered_reports >= kMaxReports || source.next_report > now ||
                   !source.partition->lacks_in_sync()))
     return std::nullopt;
-  if (!source.is_caught_up && source.partition->is_throttled_follower() && environment_.quota.is_exceeded())
-    return std::nullopt;
+  std::int32_t bytes_max = settings_.partition_bytes_max;
+  if (!source.is_caught_up && source.partition->is_throttled_follower()) {
+    if (environment_.quota.is_exceeded()) return std::nullopt;
+    // All such replicas are due. The leader sends one batch also if that is larger than their share.
+    const std::int64_t share = environment_.quota.bytes_per_sample() / (std::ssize(due_) + 1);
+    bytes_max = static_cast<std::int32_t>(std::min<std::int64_t>(share + 1, bytes_max));
+  }
   const Partition::Position from = source.partition->position();
   const std::int32_t last_epoch = source.epoch_check == EpochCheck::kOff ? -1 : from.last_epoch;
   return WantedRecords{source.leader_epoch, from.offset, last_epoch, from.log_start_offset,
-                       is_full ? kBytesOfFullFollower : settings_.partition_bytes_max};
+                       is_full ? kBytesOfFullFollower : bytes_max};
 }
 
 bool ReplicaFetcher::update_wanted(const ReplicaKey& key, Time now) {
