@@ -145,6 +145,13 @@ ClusterStatus Balancer::status() {
                    .node = intent.node,
                    .factor = intent.factor,
                    .throttle = throttle_of(now)};
+    // The replicas of a leaving node are also left if no plan has a place for them.
+    const auto leaving = std::ranges::find(all.nodes, intent.node, &NodeStatus::id);
+    if (intent.change == Change::kRemove && leaving != all.nodes.end() &&
+        leaving->replicas > one.moves_left) {
+      one.moves_left = leaving->replicas;
+      one.bytes_left = leaving->bytes;
+    }
     if (const auto topic = now.image->topic(intent.subject)) one.command.topic = topic->name;
     one.is_automatic = intent.is_automatic;
     const auto obstacle = obstacles_.find(intent.key());

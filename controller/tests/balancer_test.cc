@@ -442,6 +442,7 @@ TEST_F(BalancerTest, ARemovalWaitsForTheLastCompleteReplica) {
   ASSERT_TRUE(remove(2));
   pass(60);
   EXPECT_THAT(status().changes.at(0).obstacle, HasSubstr("without a leader"));
+  EXPECT_EQ(status().changes.at(0).moves_left, 1);
   EXPECT_THAT(partition().replicas, ElementsAre(1, 2));
 }
 
