@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/strings/joined.h"
 #include "common/strings/text.h"
 #include "protocol/api_list.h"
 #include "protocol/error_code.h"
@@ -213,12 +214,20 @@ void note_assignment(const Witness& witness, const Question& question, const Fie
   }
 }
 
+// Some clients repeat their subscription in every heartbeat.
+bool changes_subscription(const Witness& witness, const Question& question) {
+  if (question.subscribed.empty() && !question.has_pattern) return false;
+  const std::size_t hash =
+      std::hash<std::string>()(concat(question.has_pattern, joined(question.subscribed)));
+  return witness.subscription.exchange(hash) != hash;
+}
+
 void note_membership(const Witness& witness, const Question& question, const Field& response) {
   if (question.leaves) {
     if (!has_any_error(response)) witness.note({StepKind::kSignedOff, question.group});
     return;
   }
-  if (question.joins) {
+  if (changes_subscription(witness, question) || question.joins) {
     for (const std::string& topic : question.subscribed)
       witness.note({StepKind::kSubscribed, question.group, topic});
     if (question.subscribed.empty() || question.has_pattern)

@@ -39,7 +39,7 @@ void read_heartbeat(Question& question, const Field& request) {
             [&](const Field& topic) { question.subscribed.push_back(kept_name(topic)); });
   question.has_pattern = !request["subscribed_topic_regex"].view().empty();
   question.leaves = epoch < 0;
-  question.joins = epoch == 0 || (epoch > 0 && (question.has_pattern || !question.subscribed.empty()));
+  question.joins = epoch == 0;
 }
 
 }  // namespace

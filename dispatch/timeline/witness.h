@@ -50,8 +50,9 @@ class Witness {
   void note(const SeenStep& step) const;
   void note_end() const { note({.kind = ClientEvent::Kind::kDisconnected, .code = has_worked ? 1 : 0}); }
 
-  std::atomic<bool> has_worked = false;             // has produced, fetched or administered the cluster
-  mutable std::atomic<bool> is_unassigned = false;  // its last assignment was empty
+  std::atomic<bool> has_worked = false;               // has produced, fetched or administered the cluster
+  mutable std::atomic<bool> is_unassigned = false;    // its last assignment was empty
+  mutable std::atomic<std::size_t> subscription = 0;  // the hash of its last one
 
  private:
   const Place place_;
