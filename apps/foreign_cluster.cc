@@ -30,10 +30,10 @@ ForeignCluster::ForeignCluster(const tools::Options& options, std::string client
     : ForeignCluster(tools::admin_settings(options), std::move(client_id), history_interval,
                      registry_of(options), {}) {}
 
-ForeignCluster::ForeignCluster(tools::AdminSettings settings, std::string client_id,
+ForeignCluster::ForeignCluster(const tools::AdminSettings& settings, std::string client_id,
                                std::chrono::milliseconds history_interval, client::RegistryTransport registry,
                                std::string name)
-    : client_(foreign_settings(std::move(settings), std::move(client_id))),
+    : client_(foreign_settings(settings, std::move(client_id))),
       service_(std::make_shared<services::Service>(services::ServiceParts{
           .sender = std::shared_ptr<client::Sender>(&client_.sender(), [](client::Sender*) {}),
           .workers = &workers_,
@@ -41,7 +41,8 @@ ForeignCluster::ForeignCluster(tools::AdminSettings settings, std::string client
           .history_interval = history_interval,
           .schemas = registry ? std::make_shared<client::RegistryClient>(
                                     services::Workers::stepping_aside(std::move(registry)))
-                              : nullptr})),
+                              : nullptr,
+          .logins = services::login_of(settings.cluster.security.get(), "The requests of this console")})),
       router_(services::make_api(*service_)) {}
 
 ForeignCluster::~ForeignCluster() {

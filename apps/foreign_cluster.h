@@ -18,7 +18,7 @@ class ForeignCluster {
   ForeignCluster(const tools::Options& options, std::string client_id,
                  std::chrono::milliseconds history_interval);
   // `name` stands for the cluster's id in paths. `registry` may be empty.
-  ForeignCluster(tools::AdminSettings settings, std::string client_id,
+  ForeignCluster(const tools::AdminSettings& settings, std::string client_id,
                  std::chrono::milliseconds history_interval, client::RegistryTransport registry,
                  std::string name);
   ~ForeignCluster();

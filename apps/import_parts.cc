@@ -17,18 +17,19 @@ constexpr std::size_t kMaxHeldBytes = 256 << 20;
 
 }  // namespace
 
-Result<std::string, std::string> ImportParts::next() {
-  constexpr std::size_t kPartBytes = 1 << 20, kPartRecords = 4000;
+Result<std::string, std::string> ImportParts::next(std::size_t least, std::size_t most) {
+  constexpr std::size_t kPartBytes = 1 << 20;
   std::size_t end = 0;
-  for (std::size_t count = 0; count < kPartRecords;) {
+  for (count_ = 0; count_ < most;) {
     if (scanned_ < held_.size()) {
       if (!ends_record(held_[scanned_++])) continue;
       end = scanned_;
-      ++count;
+      ++count_;
     } else if (is_at_end_) {
       scanned_ = 0;
+      if (held_.size() > end) ++count_;
       return std::exchange(held_, {});
-    } else if (end > 0 && (held_.size() >= kPartBytes || !has_input())) {
+    } else if (count_ >= least && (held_.size() >= kPartBytes || !has_input())) {
       break;
     } else if (held_.size() > kMaxHeldBytes) {
       return unexpected(concat("A record has more than ", kMaxHeldBytes >> 20, " MiB."));

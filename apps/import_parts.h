@@ -16,8 +16,12 @@ class ImportParts {
   // The file descriptor outlives the object.
   explicit ImportParts(int input) : input_(input) {}
 
-  // Blocks. Empty at the end. The error is a sentence.
-  Result<std::string, std::string> next();
+  static constexpr std::size_t kPartRecords = 4000;
+
+  // Blocks. Empty at the end. The error is a sentence. Only the last part has fewer than `least` records.
+  Result<std::string, std::string> next(std::size_t least = 1, std::size_t most = kPartRecords);
+  // The records of the last part, with its empty lines.
+  std::size_t count() const { return count_; }
 
  private:
   bool ends_record(char byte);
@@ -27,6 +31,7 @@ class ImportParts {
   const int input_;
   std::string held_;
   bool is_at_end_ = false;
+  std::size_t count_ = 0;
   std::size_t scanned_ = 0;  // of `held_`; the members below describe that place
   std::int64_t depth_ = 0;
   bool is_in_array_ = false, is_in_string_ = false, is_escaped_ = false;

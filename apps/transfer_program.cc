@@ -6,7 +6,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <nlohmann/json.hpp>
-#include <set>
 #include <system_error>
 #include <thread>
 
@@ -14,6 +13,7 @@
 #include "apps/foreign_cluster.h"
 #include "apps/import_parts.h"
 #include "apps/programs.h"
+#include "common/contains.h"
 #include "common/encoding/json.h"
 #include "network/http/urls.h"
 #include "services/doctor/wording.h"
@@ -53,9 +53,11 @@ tools::Syntax export_syntax() {
 tools::Syntax import_syntax() {
   return tools::connecting(
       "Writes records to a topic that exists: the JSON lines of barnabas export or kcat -J, or an array of "
-      "them. They keep their bytes, partitions and timestamps.",
+      "them. They keep their bytes and timestamps, and their partitions unless the export is from a topic "
+      "with another number of them.",
       {{"topic", "name", "The topic."},
        {"input", "file", "The lines. Default: standard input."},
+       {"keep-partitions", {}, "Keeps the partitions in any case."},
        {"partition-by-key", {}, "Lets the keys choose the partitions."},
        {"key-hash", "name",
         "How keys choose them: murmur2 (Java), crc32 (librdkafka), fnv1a (Sarama) or fnv1a_reference. "
@@ -66,6 +68,8 @@ tools::Syntax import_syntax() {
        {"allow-protected", {}, "Also writes to the topic of a schema registry."},
        {"allow-expired", {}, "Also writes records that are older than the topic's retention."},
        {"allow-plain-text", {}, "Also writes records that a proxy has exported from an encrypted topic."},
+       {"skip-refused", {}, "Leaves out the records that the topic refuses, and names them."},
+       {"continue", "place", "Writes the rest of the same input after a failure, which prints the place."},
        {"dry-run", {}, "Only checks and counts the lines."}});
 }
 
@@ -196,49 +200,142 @@ int print_lines(tools::Arguments arguments) {
                              warning));
 }
 
-struct Imported {
-  std::int64_t count = 0, aborted = 0;
-  std::string key_hash;
-  std::set<std::string> warnings = {};
+// The part of the input at which an import has failed, and what its request needs again.
+struct ImportPlace {
+  std::size_t records_before = 0, records = 0;  // as ImportParts counts them
+  std::string key_hash = "auto", schema_ids = {}, write_id = {};
+
+  std::string to_string() const {
+    return concat(records_before, ':', records, ':', key_hash, ':', schema_ids, ':', write_id);
+  }
 };
 
-// Sends the rest of the input. The error is a sentence.
-Result<Imported, std::string> send_parts(const tools::Options& options, const http::Router& router, int input,
-                                         bool is_dry_run) {
-  const std::string target = concat(
-      records_path(options), ":import?keep_partitions=", !options.has_any({"partition-by-key", "key-hash"}),
-      "&keep_timestamps=", !options.has("new-timestamps"),
-      "&keep_schema_ids=", options.has("keep-schema-ids"),
-      "&allow_protected=", options.has("allow-protected"), "&allow_expired=", options.has("allow-expired"),
-      "&allow_plain_text=", options.has("allow-plain-text"), "&dry_run=", is_dry_run);
-  ImportParts parts(input);
-  Imported done{.key_hash = options.optional("key-hash").value_or("auto")};
-  std::int64_t line = 1;
-  std::string schema_ids;
-  const auto fail = [&](std::string_view reason) {
-    return unexpected(concat("The import failed after ", counted(is_dry_run ? 0 : done.count, "record"),
-                             ", in the part that begins at line ", line, ". ", reason));
+ImportPlace first_place(const tools::Options& options) {
+  if (!options.has("continue")) return {.key_hash = options.optional("key-hash").value_or("auto")};
+  const std::vector<std::string> parts = split(options.value("continue"), ':');
+  const auto number = [&](std::size_t at) {
+    const auto found = parts.size() == 5 ? parse_number<std::size_t>(parts[at]) : std::nullopt;
+    if (!found) options.refuse("--continue needs the place that a failed import has printed.");
+    return found.value_or(0);
   };
-  for (auto part = parts.next(); !part || !part->empty(); part = parts.next()) {
-    if (!part) return fail(part.error());
-    if (!trim(*part).empty()) {
-      const std::string path = concat(target, "&key_hash=", http::percent_encode(done.key_hash),
-                                      schema_ids.empty() ? "" : "&schema_ids=", schema_ids);
-      const http::Response response = router.ask({.method = "POST", .path = path, .body = *part});
-      if (response.status != 200) return fail(reason_of(response));
-      const json::Value answer = json::parse_or_null(response.body);
-      done.count += answer.at("records_count").get<std::int64_t>();
-      done.aborted += answer.at("aborted_count").get<std::int64_t>();
-      schema_ids = answer.at("schema_ids").get<std::string>();
-      if (const std::string* used = json::text_member(answer, "key_hash")) done.key_hash = *used;
-      for (const json::Value& warning : answer.at("warnings"))
-        done.warnings.insert(warning.get<std::string>());
-    }
-    line += std::ranges::count(*part, '\n');
-    show_progress(concat(is_dry_run ? "Checked " : "Imported ", counted(done.count, "record")));
-  }
-  return done;
+  return {number(0), number(1), parts[2], parts[3], parts[4]};
 }
+
+std::string import_target(const tools::Options& options, bool is_dry_run) {
+  const bool is_by_key = options.has_any({"partition-by-key", "key-hash"});
+  if (is_by_key && options.has("keep-partitions"))
+    options.refuse("--keep-partitions cannot be combined with --partition-by-key or --key-hash.");
+  return concat(records_path(options), ":import?keep_timestamps=", !options.has("new-timestamps"),
+                is_by_key || options.has("keep-partitions") ? concat("&keep_partitions=", !is_by_key) : "",
+                "&keep_schema_ids=", options.has("keep-schema-ids"),
+                "&allow_protected=", options.has("allow-protected"),
+                "&allow_expired=", options.has("allow-expired"),
+                "&allow_plain_text=", options.has("allow-plain-text"),
+                "&skip_refused=", options.has("skip-refused"), "&dry_run=", is_dry_run);
+}
+
+// One pass over the rest of the input.
+class ImportPass {
+ public:
+  ImportPass(const tools::Options& options, const http::Router& router, bool is_dry_run)
+      : router_(router),
+        is_dry_run_(is_dry_run),
+        target_(import_target(options, is_dry_run)),
+        place_(first_place(options)) {}
+
+  // The error is a sentence.
+  Result<void, std::string> run(int input) {
+    ImportParts parts(input);
+    for (std::size_t left = place_.records_before;;) {
+      // The failed part must have the same records again.
+      const auto part = left > 0             ? parts.next(1, std::min(left, ImportParts::kPartRecords))
+                        : place_.records > 0 ? parts.next(place_.records, place_.records)
+                                             : parts.next();
+      if (!part) return failure(part.error(), true);
+      if (part->empty() && left + place_.records > 0)
+        return failure("The input ends before that place.", true);
+      if (part->empty()) return {};
+      if (left > 0) {
+        left -= parts.count();
+      } else {
+        place_.records = parts.count();
+        if (auto sent = trim(*part).empty() ? Result<void, std::string>() : send(*part); !sent) return sent;
+        place_.records_before += std::exchange(place_.records, 0);
+      }
+      line_ += std::ranges::count(*part, '\n');
+    }
+  }
+
+  // Prints the warnings and the refused records, and returns the summary.
+  std::string report() const {
+    for (const std::string& text : remarks_) replace_progress(text);
+    const std::string& hash = place_.key_hash;
+    return concat(is_dry_run_ ? "Checked " : "Imported ", counted(count_, "record"), ".",
+                  aborted_ > 0 ? concat(" Left out ", counted(aborted_, "aborted one"), ".") : "",
+                  refused_ > 0 ? concat(" Left out ", counted(refused_, "refused one"), ".") : "",
+                  hash != "auto" && hash != "murmur2" ? concat(" The hash of the keys is ", hash, ".") : "");
+  }
+
+ private:
+  static constexpr std::size_t kMaxRemarks = 100;
+
+  Result<void, std::string> send(const std::string& part) {
+    const auto parameter = [](std::string_view name, const std::string& value) {
+      return value.empty() ? "" : concat('&', name, '=', http::percent_encode(value));
+    };
+    const http::Response response = router_.ask(
+        {.method = "POST",
+         .path = concat(target_, "&first_line=", line_, parameter("key_hash", place_.key_hash),
+                        parameter("schema_ids", place_.schema_ids), parameter("write_id", place_.write_id),
+                        parameter("previous_write_id", previous_write_id_)),
+         .body = part});
+    const json::Value answer = json::parse_or_null(response.body);
+    const std::string* write_id = json::text_member(answer, "write_id");
+    if (write_id == nullptr) return failure(reason_of(response), true);
+    count_ += answer.at("records_count").get<std::int64_t>();
+    place_.schema_ids = answer.at("schema_ids").get<std::string>();
+    if (const std::string* used = json::text_member(answer, "key_hash")) place_.key_hash = *used;
+    if (response.status != 200) {
+      place_.write_id = *write_id;
+      return failure(
+          concat(reason_of(response),
+                 answer.at("is_refusal") == true ? " --skip-refused leaves out such records." : "",
+                 answer.at("is_repeatable") == true
+                     ? ""
+                     : " The cluster refuses idempotent writes, so going on can duplicate a batch."),
+          answer.at("is_exact") == true);
+    }
+    place_.write_id.clear();
+    previous_write_id_ = *write_id;
+    aborted_ += answer.at("aborted_count").get<std::int64_t>();
+    refused_ += answer.at("refused_count").get<std::int64_t>();
+    for (const char* list : {"warnings", "refused"})
+      for (const json::Value& one : answer.at(list))
+        if (const auto text = one.get<std::string>();
+            remarks_.size() < kMaxRemarks && !contains(remarks_, text))
+          remarks_.push_back(text);
+    show_progress(concat(is_dry_run_ ? "Checked " : "Imported ", counted(count_, "record")));
+    return {};
+  }
+
+  std::unexpected<std::string> failure(std::string_view reason, bool is_exact) const {
+    const bool has_begun = !is_dry_run_ && (place_.records_before > 0 || !place_.write_id.empty());
+    ImportPlace rest = place_;
+    if (rest.write_id.empty()) rest.records = 0;  // so that the part may be corrected
+    return unexpected(concat(
+        "The import failed after ", is_exact ? "" : "at least ", counted(is_dry_run_ ? 0 : count_, "record"),
+        reason.starts_with("Line ") ? "" : concat(", in the part that begins at line ", line_), ". ", reason,
+        has_begun ? concat(" To write the rest once, repeat the command with: --continue ", rest) : ""));
+  }
+
+  const http::Router& router_;
+  const bool is_dry_run_;
+  const std::string target_;
+  ImportPlace place_;
+  std::string previous_write_id_;
+  std::int64_t line_ = 1, count_ = 0, aborted_ = 0, refused_ = 0;
+  std::vector<std::string> remarks_;
+};
 
 int write_lines(tools::Arguments arguments) {
   const tools::Options options = transfer_options(import_syntax(), arguments);
@@ -252,19 +349,13 @@ int write_lines(tools::Arguments arguments) {
   // A file can be read twice, so all of it is checked before the first write.
   if (struct stat info{}; !options.has("dry-run") && ::fstat(input, &info) == 0 && S_ISREG(info.st_mode)) {
     const off_t start = ::lseek(input, 0, SEEK_CUR);
-    if (const auto checked = send_parts(options, cluster.router(), input, true); !checked)
+    if (const auto checked = ImportPass(options, cluster.router(), true).run(input); !checked)
       return end_transfer(EXIT_FAILURE, checked.error());
     ::lseek(input, start, SEEK_SET);
   }
-  const auto done = send_parts(options, cluster.router(), input, options.has("dry-run"));
-  if (!done) return end_transfer(EXIT_FAILURE, done.error());
-  for (const std::string& warning : done->warnings) replace_progress(warning);
-  const std::string& hash = done->key_hash;
-  return end_transfer(
-      EXIT_SUCCESS,
-      concat(options.has("dry-run") ? "Checked " : "Imported ", counted(done->count, "record"), ".",
-             done->aborted > 0 ? concat(" Left out ", counted(done->aborted, "aborted one"), ".") : "",
-             hash != "auto" && hash != "murmur2" ? concat(" The hash of the keys is ", hash, ".") : ""));
+  ImportPass pass(options, cluster.router(), options.has("dry-run"));
+  const auto done = pass.run(input);
+  return done ? end_transfer(EXIT_SUCCESS, pass.report()) : end_transfer(EXIT_FAILURE, done.error());
 }
 
 }  // namespace

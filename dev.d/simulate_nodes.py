@@ -45,6 +45,8 @@ def run_seed(program: list[str], seed: int, repeats: bool) -> Outcome:
     runs = [subprocess.run(["timeout", str(MOST_SECONDS), *program, str(seed)],
                            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                            errors="replace", check=False) for _ in range(1 + repeats)]
+    if any(run.returncode == 124 for run in runs):
+        return Outcome(seed, f"violated ends_in_time: no end after {MOST_SECONDS} s of the clock\n", False)
     if runs[0].returncode == 0 and runs[0].stdout != runs[-1].stdout:
         return Outcome(seed, "violated seeds_repeat: two runs have different hashes\n", False)
     return Outcome(seed, runs[0].stdout, runs[0].returncode == 0)

@@ -15,6 +15,7 @@
 #include "node/own_backup.h"
 #include "node/own_node.h"
 #include "node/test_controls/kept_endpoint.h"
+#include "security/acl/acl_authorizer.h"
 #include "services/admin/api.h"
 #include "services/admin/cluster/sampling/watch.h"
 #include "services/backup/restores.h"
@@ -139,6 +140,10 @@ Result<void, std::string> HttpServices::open_admin() {
   const Node& node = parts_.node;
   start_.outage = [&node] { return node.parts().quorum_contact.outage(); };
   const auto backup = own_backup(node);
+  auto logins = services::login_of(node.parts().environment.broker_security.get(), "The brokers");
+  std::ranges::move(
+      services::login_of(node.parts().environment.controller_security.get(), "At the controllers, the nodes"),
+      std::back_inserter(logins));
   service_ = std::make_shared<services::Service>(services::ServiceParts{
       .sender = node.own_client(),
       .workers = workers_.get(),
@@ -150,7 +155,10 @@ Result<void, std::string> HttpServices::open_admin() {
       .registry_topic = layers->text("barnabas.registry.topic"),
       .scram_keys = [this](const auto&... user) { return scram_keys_(user...); },
       .backup = backup,
-      .restores = backup ? std::make_shared<services::Restores>(backup) : nullptr});
+      .restores = backup ? std::make_shared<services::Restores>(backup) : nullptr,
+      .logins = std::move(logins),
+      .super_users =
+          security::read_super_users(layers->text("super.users")).value_or(security::Principals())});
 
   http::ServerOptions options = admin_options(*layers, parts_.listeners);
   if (options.listeners.empty()) return {};

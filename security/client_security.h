@@ -40,6 +40,7 @@ struct ClientSecurity {
   std::function<std::unique_ptr<network::Transport>(int socket, const std::string& host)> make_transport = {};
   std::string mechanism = {};  // of SASL; empty: none
   BeginLogin begin_login = {};
+  std::string user = {};  // of a login with a password
   // As in network::OutgoingOptions. TLS and logins use the server's own name, whatever address is dialed.
   std::shared_ptr<const network::Dialing> dialing = {};
   std::string greeting = {};

@@ -83,6 +83,7 @@ Result<std::shared_ptr<const ClientSecurity>, std::string> read_client_security(
     auto begin = begin_with(mechanism, *entry, settings);
     if (!begin) return unexpected(std::move(begin.error()));
     security.mechanism = mechanism;
+    security.user = entry->option("username");
     security.begin_login = std::move(*begin);
   }
   return std::make_shared<const ClientSecurity>(std::move(security));

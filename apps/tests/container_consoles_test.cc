@@ -296,7 +296,7 @@ TEST(ContainerConsoles, EachChangingRouteHasItsKind) {
       {kDeleteTopics, "deleteTopic "},
       {kAlterTopics,
        "updatePartitionCount updateTopicConfig deleteTopicConfig alterTopicConfigs deleteRecords "},
-      {kWriteRecords, "produceRecord produceRecordsBatch importRecords copyRecords "},
+      {kWriteRecords, "produceRecord produceRecordsBatch writeRecord importRecords copyRecords "},
       {kAlterGroups, "deleteShareGroup resetOffsets deleteOffsets deleteGroup "},
       {kAddSchemas, "registerSchema "},
       {kAlterBrokers,

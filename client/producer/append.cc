@@ -38,6 +38,18 @@ Appended outcomes_in(const protocol::ProduceResponse& response, const Places& pl
 
 }  // namespace
 
+bool leaves_doubt(const Error& error) {
+  using enum protocol::ErrorCode;
+  return error.kind == Error::Kind::kDisconnected || error.kind == Error::Kind::kTimedOut ||
+         error.code == kNotLeaderOrFollower || error.code == kRequestTimedOut ||
+         error.code == kNotEnoughReplicasAfterAppend;
+}
+
+bool is_about_one_record(protocol::ErrorCode code) {
+  using enum protocol::ErrorCode;
+  return code == kInvalidRecord || code == kInvalidTimestamp || code == kCorruptMessage;
+}
+
 void append(Sender& sender, std::int32_t leader, const std::vector<FinishedBatch>& batches,
             const AppendOptions& options, Callback<Appended> done) {
   Places places;

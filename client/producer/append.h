@@ -37,4 +37,9 @@ using Appended = std::vector<Result<Written, Error>>;
 void append(Sender& sender, std::int32_t leader, const std::vector<FinishedBatch>& batches,
             const AppendOptions& options, Callback<Appended> done);
 
+// Whether a batch may be in the log despite the error. A leader can lose its role after the append.
+bool leaves_doubt(const Error& error);
+// Whether the other records of a refused batch may be valid.
+bool is_about_one_record(protocol::ErrorCode code);
+
 }  // namespace barnabas::client

@@ -206,18 +206,6 @@ constexpr std::chrono::minutes kUntilIdIsAskedAgain(1);    // after a refusal; r
 // A broker that does not respond delays the records for the other brokers at most so long.
 constexpr milliseconds kIdTimeout(5'000);
 
-// Whether the batch may be in the log despite the error. A leader can lose its role after the append.
-bool leaves_doubt(const Error& error) {
-  return error.kind == Error::Kind::kDisconnected || error.kind == Error::Kind::kTimedOut ||
-         error.code == ErrorCode::kNotLeaderOrFollower || error.code == ErrorCode::kRequestTimedOut ||
-         error.code == ErrorCode::kNotEnoughReplicasAfterAppend;
-}
-
-bool is_about_one_record(ErrorCode code) {
-  return code == ErrorCode::kInvalidRecord || code == ErrorCode::kInvalidTimestamp ||
-         code == ErrorCode::kCorruptMessage;
-}
-
 }  // namespace
 
 // One thread at a time plans and runs the tasks. Others only change the state, which it then sees.

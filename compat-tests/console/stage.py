@@ -1,12 +1,13 @@
 """Clients and programs for the tests of the console and of the doctor."""
 import contextlib
 import os
+import re
 import subprocess
 import threading
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from confluent_kafka import Consumer, Producer
+from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from harness.broker import PROGRAM
@@ -30,9 +31,9 @@ def create(service: Service, name: str, partitions: int = 1, replicas: int = -1,
         wait("the topic is known", lambda: name in other.list_topics(timeout=10).topics)  # noqa: B023
 
 
-def write(service: Service, topic: str, records: list[dict[str, Any]]) -> None:
+def write(service: Service, topic: str, records: list[dict[str, Any]], **settings: object) -> None:
     """Each record has the arguments of Producer.produce."""
-    producer = Producer(service.of_librdkafka(enable_idempotence=True))
+    producer = Producer(service.of_librdkafka(enable_idempotence=True, **settings))
     for record in records:
         producer.produce(topic, **record)
     assert producer.flush(60) == 0
@@ -55,6 +56,31 @@ def read(consumer: Consumer, count: int) -> None:
     records = consumer.consume(count, 30)
     assert len(records) == count and not any(record.error() for record in records)
     consumer.commit(asynchronous=False)
+
+
+def contents(service: Service, topic: str, partitions: int = 1) -> list[tuple[Any, ...]]:
+    """All that a consumer sees of the records, by partition and offset."""
+    consumer = Consumer(service.of_librdkafka(group_id="unused", enable_partition_eof=True,
+                                              enable_auto_commit=False, fetch_wait_max_ms=10))
+    consumer.assign([TopicPartition(topic, number, 0) for number in range(partitions)])
+    found = []
+    while partitions:
+        one = consumer.poll(30)
+        assert one is not None
+        if one.error():
+            partitions -= 1
+        else:
+            found.append((one.partition(), one.offset(), one.timestamp(), one.key(), one.value(),
+                          one.headers()))
+    consumer.close()
+    return sorted(found, key=lambda one: one[:2])
+
+
+def commit(service: Service, group: str, topic: str, offsets: dict[int, int]) -> None:
+    """Sets offsets of a group without members, by partition."""
+    consumer = Consumer(service.of_librdkafka(group_id=group))
+    consumer.commit(offsets=[TopicPartition(topic, *one) for one in offsets.items()], asynchronous=False)
+    consumer.close()
 
 
 @contextlib.contextmanager
@@ -129,3 +155,28 @@ def exported(page: Any, file_format: str) -> str:
     with page.expect_download() as download:
         page.confirm("Export")
     return str(download.value.path().read_bytes().decode())
+
+
+def values(page: Any) -> Any:
+    """The cells with the values of the shown records."""
+    return page.locator("table.records td.value")
+
+
+def problem(page: Any) -> Any:
+    """What the open dialog complains about."""
+    return page.dialog.get_by_role("alert")
+
+
+def lose_answers(page: Any, path: str, times: int = 1) -> None:
+    """The next requests to a matching URL take effect, but their answers do not arrive. Dry runs pass."""
+    left = [times]
+
+    def drop(route: Any) -> None:
+        sent = route.request.url.encode() + (route.request.post_data_buffer or b"")[-200:]
+        if left[0] == 0 or re.search(rb'dry_run(=|":)true', sent):
+            route.continue_()
+            return
+        left[0] -= 1
+        route.fetch()
+        route.abort()
+    page.route(re.compile(path), drop)

@@ -116,7 +116,10 @@ std::shared_ptr<services::Service> ServedCluster::service_for(const http::Reques
              .is_replaced = [&cluster,
                              own = filters_] { return cluster.is_stopped() || cluster.filters() != own; },
              .client_steps = std::bind_front(visible_steps, filters_, who),
-             .encryption_of = encryption_for(filters_->settings(), who.principal)});
+             .encryption_of = encryption_for(filters_->settings(), who.principal),
+             .logins = request.user.empty()
+                           ? services::login_of(cluster.security().upstream.get(), "The proxy's own requests")
+                           : std::vector<services::OwnLogin>()});
 }
 
 std::shared_ptr<client::Cluster> ServedCluster::client_of(const std::string& user) {

@@ -31,6 +31,7 @@ class Job : public Call {
   Json refuse(std::string message) { return fail({ClusterError::Kind::kBadRequest, std::move(message)}); }
   Json bad_request(std::string message) { return fail({ClusterError::Kind::kInvalid, std::move(message)}); }
   Json not_found(std::string message) { return fail({ClusterError::Kind::kNotFound, std::move(message)}); }
+  Json conflict(std::string message) { return fail({ClusterError::Kind::kConflict, std::move(message)}); }
   // The message names the partition.
   void fail_in(const TopicPartition& partition, ClusterError error);
 

@@ -43,6 +43,8 @@ struct ClusterError {
     kUnauthorized,             // 403, code 40301
     kUnknownTopicOrPartition,  // 404, code 40403, always with the same message
     kNotFound,                 // something else that does not exist: 404, code 404
+    kConflict,                 // the state is not the one that the request expects: 409, code 40901
+    kRisky,                    // see routes/cautions.h: 409, code 40902
     kTooLarge,                 // 413, code 413
     kRetriable,                // temporarily unavailable: 503, code 50003
     kInternal,                 // 500, code 50002
@@ -189,6 +191,8 @@ struct RecordSearch {
   std::function<bool(const Record&)> matches = {};  // empty: all records do
   // The span of the records' timestamps, without its end. Timestamps can be in any order.
   std::optional<std::int64_t> time_ms = {}, end_time_ms = {};
+  std::int64_t first_offset = 0;  // in each partition
+  bool only_counts = false;       // the page gets the number of its matches instead of the records
   // One partition after the other, or all merged by time.
   enum class Order : std::uint8_t { kPartition, kNewest, kOldest };
   Order order = Order::kPartition;
@@ -199,6 +203,11 @@ struct RecordSearch {
   // Merged: of earlier pages. The search continues at the query's end offsets or start offsets.
   std::int64_t searched_offsets = 0;
   std::int64_t scan_bytes = 0;  // the page ends when so much was read or decompressed
+
+  bool has_in_span(const Record& record) const {
+    return record.offset >= first_offset && record.timestamp_ms >= time_ms.value_or(INT64_MIN) &&
+           (!end_time_ms || record.timestamp_ms < *end_time_ms);
+  }
 };
 
 struct RecordQuery {
@@ -231,6 +240,7 @@ struct RecordPage {
   std::vector<Record> records = {};               // by time, then partition; each partition keeps its order
   std::vector<PartitionOffsets> partitions = {};  // the partitions read, by number
   std::vector<client::Leader> leaders = {};       // of these partitions
+  std::int64_t matches_count = 0;                 // of a search that only counts
   bool lacks_registry = false;                    // the schema registry did not answer
 };
 

@@ -24,11 +24,14 @@ constexpr std::string_view kOfNodeStatus =
     "is_alive:boolean! is_leaving:boolean! set_aside_for:string!? replicas_count:integer! "
     "in_sync_count:integer! leaders_count:integer! size_bytes:int64!? usable_bytes:int64!? "
     "is_safe_to_stop:boolean! stop_risks:string[]! stop_notes:string[]!";
-constexpr std::string_view kOfNodeChange = "dry_run:boolean throttle:int64?";
+constexpr std::string_view kOfNodeChange = "dry_run:boolean throttle:int64? plan_id:string";
 constexpr std::string_view kOfRestore =
     "restore_id:string! topic:string! as:string! at:datetime!? dry_run:boolean! state:string! "
     "started_at:datetime! ended_at:datetime!? omitted_lines_count:integer! lines:string[]! "
     "problems:string[]!";
+constexpr std::string_view kOfWrite =
+    "kind:string! topic_name:string! dry_run:boolean! records_count:integer! write_id:string! "
+    "refused_count:integer! refused:string[]! key_hash:string!? warnings:string[]!";
 constexpr std::string_view kOfQuota = "entity:map! values:map!";
 constexpr std::string_view kOfUser = "user_name:string! credentials:Credential[]!";
 constexpr std::string_view kOfTopicSummary =
@@ -240,6 +243,9 @@ constexpr SchemaRow kSchemas[] = {
      "a record.",
      "kind:string! metadata:CollectionMetadata! topic_name:string! cursor:string!? searched_offsets:int64! "
      "total_offsets:int64! decoding_error:string!? data:RecordData[]!"},
+    {"RecordCountData", "The matches of one page. The cursor is null after the last one.",
+     "kind:string! topic_name:string! records_count:int64! cursor:string!? searched_offsets:int64! "
+     "total_offsets:int64! decoding_error:string!?"},
     {"RecordLineHeader", "A header. The formats are text (the default) or base64.",
      "name:string! name_format:string? value:string? value_format:string?"},
     {"RecordLineSchema",
@@ -255,7 +261,7 @@ constexpr SchemaRow kSchemas[] = {
      "partition_id:integer? offset:int64? timestamp:scalar? timestamp_type:string? is_aborted:boolean? "
      "key:any key_format:string? key_decoded:any value:any value_format:string? value_decoded:any "
      "headers:RecordLineHeader[]? fields:map key_decoding_error:string value_decoding_error:string "
-     "key_decoded_digest:string value_decoded_digest:string "
+     "key_decoded_digest:string value_decoded_digest:string partitions_count:integer? "
      "key_schema:RecordLineSchema value_schema:RecordLineSchema "
      "topic:string? partition:integer? tstype:string? ts:int64? broker:integer? payload:any "
      "is_latin1:boolean?",
@@ -264,8 +270,9 @@ constexpr SchemaRow kSchemas[] = {
      "key_schema_id value_schema_id key_error payload_error",
      "Such a line lacks the stored bytes. Run kcat without -s"},
     {"RecordImportData", "The records that were written or, in a dry run, would be; and those left out.",
-     "kind:string! topic_name:string! dry_run:boolean! records_count:integer! aborted_count:integer! "
-     "schema_ids:string! key_hash:string!? warnings:string[]!"},
+     kOfWrite, false, "aborted_count:integer! schema_ids:string!"},
+    {"RecordWriteData", "Where the record is; null in a dry run.", kOfWrite, false,
+     "partition_id:integer!? offset:int64!?"},
     {"KeyHashData", "key_hash is null if the keys show none. matches: how many of them each hash explains.",
      "kind:string! topic_name:string! key_hash:string!? keys_count:integer! matches:map!"},
     {"RecordCopyRequest", "The other topic. By default, keys choose the partitions, and timestamps are new.",
@@ -274,9 +281,10 @@ constexpr SchemaRow kSchemas[] = {
     {"RecordCopyData",
      "One page of a copy. The cursor is null after the last one. first_cursor repeats the copy from this "
      "page on, without later records.",
-     "kind:string! topic_name:string! dry_run:boolean! records_count:integer! cursor:string!? "
-     "first_cursor:string! searched_offsets:int64! total_offsets:int64! hidden_offsets:int64! "
-     "decoding_error:string!? key_hash:string!? warnings:string[]!"},
+     kOfWrite, false,
+     "cursor:string!? first_cursor:string! searched_offsets:int64! total_offsets:int64! "
+     "hidden_offsets:int64! "
+     "decoding_error:string!?"},
     {"RecordEventData",
      "The data of a 'records' event. lag: offsets that are still to come; deleted_offsets: those that were "
      "deleted before the tail could read them.",
@@ -294,9 +302,11 @@ constexpr SchemaRow kSchemas[] = {
     {"Wait", "A condition that holds.", "waited_ms:int64!"},
     {"Liveness", "The process responds.", "alive:boolean!"},
     {"Readiness", "Whether clients can be served.", "ready:boolean! reason:string!"},
-    {"QuorumMember", "A node that has the metadata log. Null: the leader does not know.",
+    {"QuorumMember",
+     "A node that has the metadata log. A silent one has not fetched for 5 s. Null: the leader does not "
+     "know.",
      "node_id:integer! directory_id:string!? log_end_offset:int64!? lag:int64!? last_fetch_at:datetime!? "
-     "last_caught_up_at:datetime!?"},
+     "last_caught_up_at:datetime!? is_silent:boolean!"},
     {"Quorum", "The quorum of the metadata log. Its leader is the active controller.",
      "leader_id:integer! leader_epoch:integer! high_watermark:int64!? voters:QuorumMember[]! "
      "observers:QuorumMember[]!",
@@ -372,23 +382,31 @@ constexpr SchemaRow kSchemas[] = {
     {"NodeChange", "The type is REBALANCE, REMOVE or SET_REPLICAS. A stalled change has an obstacle.",
      "type:string! node_id:integer!? topic_name:string!? replication_factor:integer!? throttle:int64!? "
      "is_automatic:boolean! moves_left:integer! bytes_left:int64!? obstacle:string!?"},
-    {"NodeReport", "The nodes and the unfinished changes.", "nodes:NodeStatus[]! changes:NodeChange[]!",
-     true},
+    {"NodeReport", "The nodes and the unfinished changes.",
+     "nodes:NodeStatus[]! changes:NodeChange[]! changes_id:string!", true},
     {"PlannedMove", "A partition that gets other replicas.", kOfPartition, false,
      "old_replicas:integer[]! new_replicas:integer[]! bytes_to_copy:int64!?"},
-    {"MovePlan", "The moves of a change. The list has the first 1,000.",
-     "moves_count:integer! bytes_to_copy:int64!? moves:PlannedMove[]! notes:string[]!", true},
+    {"MovePlan",
+     "The moves of a change. The list has the first 1,000. A request with the plan_id of a dry run begins "
+     "only that plan.",
+     "moves_count:integer! bytes_to_copy:int64!? moves:PlannedMove[]! notes:string[]! plan_id:string! "
+     "changes_nothing:boolean! warnings:string[]!",
+     true},
     {"RebalanceNodesRequest", "Without a throttle, that of the cluster applies.", kOfNodeChange},
     {"RemoveNodeRequest", "The node may run or be dead.", "node_id:integer!", false, kOfNodeChange},
     {"SetReplicasRequest", "The replicas of each partition.", "replication_factor:integer!", false,
      kOfNodeChange},
-    {"CancelNodeChangesRequest", "A dry run cancels nothing.", "dry_run:boolean"},
+    {"CancelNodeChangesRequest",
+     "A dry run cancels nothing. With the changes_id of a NodeReport, only those changes may be running.",
+     "dry_run:boolean changes_id:string"},
     {"ThrottleNodeChangesRequest", "In bytes per second and broker; 0 is no limit.", "throttle:int64!"},
 
     {"ResetOffsetsRequest",
-     "Needs one of to (EARLIEST or LATEST), to_offset, to_time and shift_by. Without topics, all partitions "
-     "in which the group has offsets.",
-     "topics:TopicSelection[] to:string to_offset:int64 to_time:scalar shift_by:int64 dry_run:boolean"},
+     "Needs one of to (EARLIEST or LATEST), to_offset, to_time, shift_by and as_previewed, which is the data "
+     "of "
+     "a dry run. Without topics, all partitions of the topics in which the group has offsets.",
+     "topics:TopicSelection[] to:string to_offset:int64 to_time:scalar shift_by:int64 "
+     "as_previewed:OffsetChange[] dry_run:boolean"},
     {"DeleteOffsetsRequest", "Without topics, all offsets of the group.",
      "topics:TopicSelection[] dry_run:boolean"},
     {"OffsetChange", "The offset of a group before and after a change; null: none.", kOfPartition, false,
@@ -400,14 +418,21 @@ constexpr SchemaRow kSchemas[] = {
     {"ListedTransaction", "A transactional id with its last transaction.", kOfTransaction},
     {"Transaction", "A transactional id with its last transaction.", kOfTransaction, true},
     {"TransactionList", "Transactional ids.", "data:ListedTransaction[]!", false, kOfList},
-    {"AbortTransactionRequest", "The transaction to abort.", "transactional_id:string!"},
+    {"AbortTransactionRequest",
+     "The transaction to abort. With the other fields, as a list has shown them, a later one is not aborted.",
+     "transactional_id:string! producer_id:int64 producer_epoch:integer started_at:datetime?"},
+    {"HeldPartition", "An open transaction in one partition. No coordinator knows a hanging one.",
+     kOfPartition, false,
+     "producer_id:int64! transaction_start_offset:int64! last_timestamp:datetime!? is_hanging:boolean! "
+     "transactional_id:string!?"},
+    {"HeldPartitionList", "Partitions with open transactions.", "data:HeldPartition[]!", false, kOfList},
     {"Producer", "A producer of a partition. transaction_start_offset is null without an open transaction.",
      kOfPartition, false,
      "producer_id:int64! producer_epoch:integer! last_sequence:integer!? last_timestamp:datetime!? "
      "coordinator_epoch:integer!? transaction_start_offset:int64!?"},
     {"ProducerList", "Producers.", "data:Producer[]!", false, kOfList},
     {"AbortHangingRequest", "The partition and the producer of the transaction.", kOfPartition, false,
-     "producer_id:int64!"},
+     "producer_id:int64! transaction_start_offset:int64"},
 
     {"ListedQuota", "The entity has names by type (user, client-id, ip); null is the default.", kOfQuota},
     {"Quota", "The quotas of one entity.", kOfQuota, true},
@@ -443,7 +468,8 @@ constexpr SchemaRow kSchemas[] = {
     {"PartitionSummary", "A partition. Null: not known.",
      "partition_id:integer! leader_id:integer!? replicas:integer[]! in_sync_replicas:integer[]! "
      "earliest_offset:int64!? last_stable_offset:int64!? latest_offset:int64!? size_bytes:int64!?"},
-    {"TopicDetails", "A topic with its partitions.", kOfTopicSummary, true, "partitions:PartitionSummary[]!"},
+    {"TopicDetails", "A topic with its partitions.", kOfTopicSummary, true,
+     "topic_id:string! partitions:PartitionSummary[]!"},
     {"GroupSummary",
      "A group. Its lag is null without partitions, or while one has no leader. lag_without_offset is the "
      "part in partitions without an offset within the log. lag_ms is the age of the oldest unread record.",
@@ -458,7 +484,7 @@ constexpr SchemaRow kSchemas[] = {
      "time:datetime! client_id:string!? host:string!? reason:string!"},
     {"GroupDetails", "A group. Its rebalances, the newest first, are from its COORDINATOR or from SAMPLES.",
      kOfGroupSummary, true,
-     "lag_ms:int64!? catch_up_ms:int64!? "
+     "lag_ms:int64!? catch_up_ms:int64!? waits_for:HeldPartition[]!? "
      "coordinator_id:integer! topics:string[]! assignor:string!? members:MemberSummary[]! "
      "offsets:GroupPosition[]! rebalances_from:string! rebalances:RebalanceCause[]!"},
     {"HistoryPoint", "A sample; the rates count offsets. Null: not known.",
@@ -481,9 +507,12 @@ constexpr SchemaRow kSchemas[] = {
      "node_id:integer!? observing_node_ids:integer[]! observed_seconds:integer! omitted_count:integer! "
      "nodes:ExaminedNode[]! unchecked:FailedCheck[]! data:Finding[]!",
      true},
-    {"TimelineLine", "An event with its repeats. time_ms is its place: first_ms or last_ms.",
+    {"TimelineLine",
+     "An event with its repeats. time_ms is its place: first_ms or last_ms. skips_records: a member without "
+     "a commit has begun at the end of the topic.",
      "time_ms:int64! first_ms:int64! last_ms:int64! count:int64! client_id:string!? host:string!? "
-     "group_id:string!? topic_name:string!? kind:string! is_problem:boolean! text:string!"},
+     "group_id:string!? topic_name:string!? kind:string! is_problem:boolean! skips_records:boolean! "
+     "text:string!"},
     {"Timeline", "What clients have done, the oldest first.",
      "omitted_count:integer! unchecked:FailedCheck[]! data:TimelineLine[]!", true},
     {"BackupPoint", "A state of the cluster that can be restored.",

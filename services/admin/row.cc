@@ -20,6 +20,7 @@ constexpr std::pair<std::string_view, std::string_view> kListKeys[] = {
     {"PlacementList", "topic_name partition_id"},
     {"TransactionList", "transactional_id"},
     {"ProducerList", "partition_id producer_id"},
+    {"HeldPartitionList", "topic_name partition_id producer_id"},
     {"TopicSummaryList", "topic_name"},
     {"GroupSummaryList", "group_id"},
     {"SubjectList", "subject"},

@@ -1,9 +1,17 @@
 #include "services/admin/service.h"
 
+#include "security/client_security.h"
 #include "services/admin/cluster/sampling/watch.h"
 #include "services/admin/scan/stored_schemas.h"
 
 namespace barnabas::services {
+
+std::vector<OwnLogin> login_of(const security::ClientSecurity* security, std::string_view holder) {
+  if (security == nullptr || (security->mechanism.empty() && !security->make_transport))
+    return {{"User:ANONYMOUS", holder}};
+  if (security->user.empty()) return {};
+  return {{"User:" + security->user, holder}};
+}
 
 Service::Service(ServiceParts parts)
     : ServiceParts(parts),

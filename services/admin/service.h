@@ -5,6 +5,7 @@
 #include <functional>
 #include <future>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,10 @@
 
 namespace barnabas::client {
 class RegistryClient;
+}
+
+namespace barnabas::security {
+struct ClientSecurity;
 }
 
 namespace barnabas::services {
@@ -75,6 +80,14 @@ struct TopicEncryption {
   std::function<bool(ByteView value)> is_ciphertext = {};
 };
 
+// A user that the cluster or the service itself depends on.
+struct OwnLogin {
+  std::string principal;
+  std::string_view holder;  // a literal that precedes "log in": "The brokers"
+};
+// Empty if the principal is not known, as with a certificate. `security` may be null.
+std::vector<OwnLogin> login_of(const security::ClientSecurity* security, std::string_view holder);
+
 struct ServiceParts {
   std::shared_ptr<client::Sender> sender;
   // In a proxy: the same without its filters. `sender` keeps it alive.
@@ -105,6 +118,8 @@ struct ServiceParts {
   // Only in a node with an object store.
   std::shared_ptr<Backup> backup = nullptr;
   std::shared_ptr<Restores> restores = nullptr;
+  std::vector<OwnLogin> logins = {};
+  std::set<std::string, std::less<>> super_users = {};  // only in a node
 };
 
 // Reaches its cluster through Kafka's protocol, with the rights of the node or the proxy; routes check those

@@ -67,6 +67,7 @@ interface PartitionSummary {
 }
 
 interface TopicDetails extends TopicSummary {
+  topic_id: string;
   partitions: PartitionSummary[];
 }
 
@@ -78,6 +79,7 @@ interface GroupSummary extends ReadingGroup {
 
 interface GroupDetails extends GroupSummary {
   catch_up_ms: Int | null;
+  waits_for: HeldPartition[] | null;
   assignor: string | null;
   members: {
     member_id: string;
@@ -143,7 +145,9 @@ interface TimelineLine {
   client_id: string | null;
   host: string | null;
   group_id: string | null;
+  topic_name: string | null;
   is_problem: boolean;
+  skips_records: boolean;
   text: string;
 }
 
@@ -171,6 +175,7 @@ interface QuorumMember {
   log_end_offset: Int | null;
   lag: Int | null;
   last_fetch_at: string | null;
+  is_silent: boolean;
 }
 
 interface Quorum {
@@ -209,6 +214,7 @@ interface NodeChange {
 interface NodeReport {
   nodes: NodeStatus[];
   changes: NodeChange[];
+  changes_id: string;
 }
 
 interface PlannedMove {
@@ -223,6 +229,9 @@ interface MovePlan {
   moves_count: number;
   bytes_to_copy: Int | null;
   moves: PlannedMove[];
+  plan_id: string;
+  changes_nothing: boolean;
+  warnings: string[];
   notes: string[];
 }
 
@@ -304,10 +313,29 @@ interface RecordSearch extends RecordScan {
   data: KafkaRecord[];
 }
 
+interface RecordCount extends RecordScan {
+  records_count: Int;
+}
+
 interface RecordTransfer {
   records_count: number;
+  write_id: string;
+  refused_count: number;
+  refused: string[];
   key_hash: string | null;
   warnings: string[];
+}
+
+/** The error of a write that has begun. */
+interface WriteFailure extends RecordTransfer {
+  is_exact: boolean;
+  is_repeatable: boolean;
+  is_refusal: boolean;
+}
+
+interface RecordWrite extends RecordTransfer {
+  partition_id: number | null;
+  offset: Int | null;
 }
 
 interface RecordImport extends RecordTransfer {
@@ -328,6 +356,14 @@ interface Transaction {
   timeout_ms: number;
   started_at: string | null;
   partitions: PartitionName[];
+}
+
+interface HeldPartition extends PartitionName {
+  producer_id: Int;
+  transaction_start_offset: Int;
+  last_timestamp: string | null;
+  is_hanging: boolean;
+  transactional_id: string | null;
 }
 
 /** Of a broker, with host and listener, or of a proxy, with client and cluster. */

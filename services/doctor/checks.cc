@@ -183,43 +183,23 @@ Findings check_clients(Job& job, const Examination& known) {
   return refused_clients(known.observed.events, setting_of(job, topics, "max.message.bytes"), known.now_ms);
 }
 
-// The coordinator's transaction that includes the partition; null if there is none.
-const client::Transaction* transaction_in(const std::vector<client::Transaction>& all,
-                                          const TopicPartition& partition, std::int64_t producer_id) {
-  for (const client::Transaction& one : all)
-    if (one.state.producer_id == producer_id && one.partitions().contains(partition)) return &one;
-  return nullptr;
-}
-
 Findings check_transactions(Job& job, const Examination& known) {
-  using cluster::OffsetSearch;
-  cluster::Leaders held = cluster::leaders_of(known.topics);
-  OffsetSearch of_all(job.requester, held, OffsetSearch::kLatest, cluster::Isolation::kUncommitted);
-  OffsetSearch of_stable(job.requester, held, OffsetSearch::kLatest, cluster::Isolation::kCommitted);
-  cluster::Offsets ends = job.take(of_all.get()), stable = job.take(of_stable.get());
-  std::erase_if(held, [&](const auto& entry) { return stable[entry.first] >= ends[entry.first]; });
-  if (held.empty()) return {};
-  // A transaction counts if the partition has it both before and after the coordinators are asked.
-  const operations::ActiveProducers before = operations::active_producers(job, held);
-  const auto transactions = operations::all_transactions(job, operations::open_transactions());
   std::map<std::pair<std::int64_t, bool>, OpenTransaction> open;  // by producer, and whether it hangs
-  for (const auto& [key, producer] : operations::active_producers(job, held)) {
-    const auto& [partition, producer_id] = key;
-    const std::int64_t first = producer.current_txn_start_offset;
-    if (first < 0 || !before.contains(key) || before.at(key).current_txn_start_offset != first) continue;
-    OpenTransaction found{.producer_id = producer_id,
+  for (const auto& [partition, producer, end, listed] :
+       operations::held_partitions(job, cluster::leaders_of(known.topics))) {
+    OpenTransaction found{.producer_id = producer.producer_id,
                           .since_ms = producer.last_timestamp,
                           .partition = partition,
-                          .first_offset = first};
-    if (const auto* listed = transaction_in(transactions, partition, producer_id)) {
+                          .first_offset = producer.current_txn_start_offset};
+    if (listed) {
       found.id = listed->state.transactional_id;
       found.since_ms = listed->state.transaction_start_time_ms;
       found.timeout_ms = listed->state.transaction_timeout_ms;
     }
-    OpenTransaction& sum = open.try_emplace({producer_id, !found.id}, found).first->second;
+    OpenTransaction& sum = open.try_emplace({producer.producer_id, !found.id}, found).first->second;
     ++sum.partitions;
     sum.written_ms = std::max(sum.written_ms, producer.last_timestamp);
-    sum.held_offsets += std::max<std::int64_t>(ends[partition] - first, 0);
+    sum.held_offsets += std::max<std::int64_t>(end - found.first_offset, 0);
   }
   Findings findings;
   for (const auto& [key, one] : open)
@@ -257,6 +237,22 @@ Findings check_partitions(Job& job, const Examination& known) {
   return findings;
 }
 
+// Empty if the cluster has no such list, or does not show it.
+template <class T>
+T listed_if_allowed(Job& job, Operation operation, client::AdminCall<T> wanted) {
+  if (!job.rights.allows(operation, ResourceType::kCluster, kClusterResource, Audit::kNone)) return {};
+  auto found = job.requester.call(std::move(wanted));
+  return !found && !found.error().may_pass() ? T() : job.take(std::move(found));
+}
+
+Findings check_rules(Job& job, const Examination&) {
+  const bool may_have_acls = job.service.node == nullptr || job.service.authorizer() != nullptr;
+  return idle_rules(may_have_acls ? listed_if_allowed(job, Operation::kDescribe, client::describe_acls({}))
+                                  : std::vector<client::AclEntry>(),
+                    listed_if_allowed(job, Operation::kDescribeConfigs, client::describe_quotas()),
+                    listed_if_allowed(job, Operation::kDescribe, client::describe_users()));
+}
+
 constexpr Check kChecks[] = {{"controllers", check_controllers},
                              {"brokers", check_brokers},
                              {"damaged files", check_damage},
@@ -267,6 +263,7 @@ constexpr Check kChecks[] = {{"controllers", check_controllers},
                              {"transactions", check_transactions},
                              {"partitions", check_partitions},
                              {"names", check_names},
+                             {"ACLs, quotas and users", check_rules},
                              {"upkeep", check_upkeep}};
 
 // Brokers before Kafka 4.0 do not list the fenced ones, but the topics name those that have replicas.

@@ -174,9 +174,12 @@ Finding fenced_producer(const ClientEvent& event, std::span<const ClientEvent> e
            event.time_ms - other.time_ms <= ClientEvents::kRecentMs;
   });
   return {.check = "fenced-producer",
-          .summary = concat("Two producers use the transactional id ", event.subject, "."),
-          .evidence =
-              "The newer one has fenced the older one, and the broker has refused the older one's requests.",
+          .summary = goes_on ? concat("Two producers use the transactional id ", event.subject, ".")
+                             : concat("A producer with the transactional id ", event.subject, " was fenced."),
+          .evidence = goes_on
+                          ? "They fence each other again and again."
+                          : "A newer producer has taken the id, or its transaction was aborted by hand. The "
+                            "broker has refused its requests since then.",
           .cure =
               "Give each producer that runs at the same time its own transactional.id. Nothing is wrong if "
               "the newer one replaces the older one, or if an administrator has aborted the transaction.",

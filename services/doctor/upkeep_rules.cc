@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/admin/cleanup_hold.h"
+#include "client/admin/spelling.h"
 #include "common/strings/joined.h"
 #include "common/strings/text.h"
 #include "services/doctor/wording.h"
@@ -141,6 +142,39 @@ std::optional<Finding> held_cleanup(const std::vector<std::string>& topics) {
                                     ". Such topics grow without a limit, and keep their deleted values."),
                  .cure = "Check the restored records and the topics' settings, and then run: " +
                          client::release_command(topics)};
+}
+
+Findings idle_rules(const std::vector<client::AclEntry>& acls, const client::Quotas& quotas,
+                    const std::vector<client::ScramUser>& users) {
+  Findings findings;
+  const auto note = [&findings](std::string summary, std::string fault, bool is_harmless) {
+    findings.push_back({.check = "idle-rule",
+                        .summary = std::move(summary),
+                        .evidence = std::move(fault),
+                        .cure = "Create it again with the right spelling, and delete this one.",
+                        .is_note = is_harmless});
+  };
+  for (const client::AclEntry& acl : acls) {
+    std::string fault = client::misspelling_in_acl(acl);
+    if (fault.empty()) continue;
+    const bool denies = acl.permission_type == protocol::acl_code::kDeny;
+    note(concat("An ACL for '", acl.principal, "' on '", acl.resource_name, "' probably ",
+                denies ? "denies" : "allows", " nothing."),
+         std::move(fault), !denies);
+  }
+  for (const auto& quota : quotas) {
+    for (const auto& part : quota.entity) {
+      std::string fault =
+          part.entity_name ? client::misspelling_in_quota(part.entity_type, *part.entity_name) : "";
+      if (!fault.empty())
+        note(concat("A quota for '", *part.entity_name, "' probably limits nobody."), std::move(fault),
+             false);
+    }
+  }
+  for (const client::ScramUser& user : users)
+    if (std::string fault = client::misspelling_in_user(user.name); !fault.empty())
+      note(concat("The user '", user.name, "' is probably misspelled."), std::move(fault), true);
+  return findings;
 }
 
 }  // namespace barnabas::services::doctor

@@ -1,6 +1,8 @@
-// The rules about certificates, versions, moves and internal topics. See rules.h.
+// The rules about certificates, versions, moves, internal topics and misspelled rules. See rules.h.
 #pragma once
 
+#include "client/admin/acls.h"
+#include "client/admin/users.h"
 #include "services/doctor/rules.h"
 
 namespace barnabas::services::doctor {
@@ -14,5 +16,8 @@ std::optional<Finding> mixed_versions(const cluster::Observations& observed,
 Findings moves_and_throttles(const cluster::Observations& observed, std::span<const Topic> topics);
 Findings thin_internal_topics(std::span<const Topic> topics, std::int64_t running_brokers);
 std::optional<Finding> held_cleanup(const std::vector<std::string>& topics);
+// Those whose names are spelled so that they cannot apply as they were meant.
+Findings idle_rules(const std::vector<client::AclEntry>& acls, const client::Quotas& quotas,
+                    const std::vector<client::ScramUser>& users);
 
 }  // namespace barnabas::services::doctor

@@ -17,7 +17,8 @@ namespace barnabas::services::timeline {
 struct Line : ClientEvent {
   std::map<std::int32_t, std::int64_t> offsets = {};  // by partition
   bool is_overtaken = false;                          // another line shows that this one is no problem
-  std::string remark = {};                            // sentences from other lines, each after a space
+  bool skips_records = false;  // a member without a commit has begun at this end of a topic
+  std::string remark = {};     // sentences from other lines, each after a space
 
   std::string_view group() const { return about() == About::kGroup ? subject : std::string_view(); }
   // Where the line stands: what a client repeats by routine at its first time, all else at its last.

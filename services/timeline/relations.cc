@@ -14,6 +14,8 @@ constexpr std::int64_t kSameTimeMs = 200;
 // A client that has deleted a topic may ask for so long whether it is gone.
 constexpr std::int64_t kDeletionWaitMs = 3000;
 
+constexpr std::string_view kLatestOffset = "the latest offset";
+
 // What a client has done in a group. Times are those of the last event, or 0.
 struct Membership {
   std::set<std::string> topics;  // whose commits it has asked for
@@ -29,6 +31,8 @@ struct Story {
   std::map<std::string, std::int64_t> read_ms;               // by topic
   std::set<std::pair<std::string, std::int32_t>> explained;  // refused records, by topic and error
   std::set<std::string> deleted_topics;
+  std::set<std::string> uncommitted_topics,
+      rewound_topics;  // it found no commit; it asked for an earlier offset
   std::map<std::string, Membership> groups;
 };
 
@@ -42,6 +46,8 @@ void add_line(Story& story, const Line& line) {
   if (line.kind == kRefusedRecords) story.explained.emplace(line.topic, line.code);
   story.administers |= line.kind == kChangedTopic;
   if (line.kind == kChangedTopic && line.detail == "DeleteTopics") story.deleted_topics.insert(line.topic);
+  if (line.kind == kFoundNoCommit) story.uncommitted_topics.insert(line.topic);
+  if (line.kind == kFoundOffset && line.detail != kLatestOffset) story.rewound_topics.insert(line.topic);
   story.has_found_topic |= line.kind == kFoundTopic;
   if (line.group().empty()) return;
   Membership& member = story.groups[line.subject];
@@ -52,6 +58,14 @@ void add_line(Story& story, const Line& line) {
   if (line.kind == kLeft) raise(story.left_ms);
   if (line.kind == kLeft) raise(member.left_ms);
   member.has_committed |= line.kind == kCommitted;
+}
+
+// Programs that only measure a lag ask for the same, but join no group.
+bool skips_records(const Line& line, const Story& story) {
+  return line.kind == ClientEvent::Kind::kFoundOffset && line.detail == kLatestOffset &&
+         story.uncommitted_topics.contains(line.topic) && !story.rewound_topics.contains(line.topic) &&
+         std::ranges::any_of(story.groups, [](const auto& one) { return one.second.joined_ms > 0; }) &&
+         std::ranges::any_of(line.offsets, [](const auto& one) { return one.second > 0; });
 }
 
 std::string departure_remark(const Line& line, Story& story, bool has_commits) {
@@ -100,6 +114,7 @@ void relate(Lines& lines) {
     line.is_overtaken = line.kind == kAssigned ? member.unassigned <= 0
                                                : story.deleted_topics.contains(line.topic) &&
                                                      line.time_ms - line.first_ms < kDeletionWaitMs;
+    line.skips_records = skips_records(line, story);
     if (line.kind == kAssigned && line.topic.empty() && !line.is_overtaken &&
         assigning.contains(line.subject))
       line.remark = " A group gives each partition to one member.";

@@ -59,6 +59,7 @@ Json line_json(const Line& line, const Told& told, bool is_marked) {
           {"topic_name", known(line.topic)},
           {"kind", told.kind},
           {"is_problem", is_marked},
+          {"skips_records", line.skips_records},
           {"text", told.text + line.remark}};
 }
 

@@ -51,6 +51,7 @@ ROUTES = [
     ("PATCH", "/groups/g/configs", {"configs": {"share.auto.offset.reset": None}},
      ["ALTER_CONFIGS GROUP"], 200),
     ("GET", "/transactions", None, [], 200),
+    ("GET", "/held-partitions", None, [], 200),
     ("GET", "/transactions/x", None, ["DESCRIBE TRANSACTIONAL_ID"], 404),
     ("POST", "/transactions:abort", {"transactional_id": "x"}, ["WRITE TRANSACTIONAL_ID"], 404),
     ("POST", "/transactions:abort-hanging", {"topic_name": "t", "partition_id": 0, "producer_id": 7},

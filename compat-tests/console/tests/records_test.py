@@ -7,16 +7,12 @@ import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 from playwright.sync_api import expect
 
-from console.stage import SMALL, create, exported, write
+from console.stage import SMALL, create, exported, values, write
 
 SETTINGS = SMALL
 pytestmark = pytest.mark.not_on(separate="the console sees no difference to `three`")
 START_MS = 1_893_456_000_000 - 4 * 365 * 86_400_000  # 2026-01-02T00:00:00Z
 MARKUP = '<img src=x onerror="alert(1)"><b>bold</b>'
-
-
-def values(page):
-    return page.locator("table.records td.value")
 
 
 @pytest.mark.quick
@@ -152,7 +148,10 @@ def test_a_record_is_written_and_sent_again_with_the_same_bytes(service, page, n
     page.confirm("Send")
     expect(page.dialog.get_by_role("alert")).to_have_text("The value is not valid JSON.")
     page.dialog.get_by_label("Value", exact=True).fill('{"n": 12345678901234567890}')
-    page.dialog.get_by_label("Headers").fill('trace=a=1\nstack="a\\nb"')
+    for header, text in (("trace", "a=1"), ("stack", "a\nb")):
+        page.button("Add header").click()
+        page.dialog.get_by_label("Header name").last.fill(header)
+        page.dialog.get_by_label("Header value").last.fill(text)
     page.confirm("Send")
     expect(page.get_by_text("at offset 2.")).to_be_visible()
 

@@ -7,11 +7,11 @@ import urllib.error
 import urllib.request
 
 import pytest
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 from playwright.sync_api import expect
 
-from console.stage import SMALL, command, create, exported, write
+from console.stage import SMALL, command, contents, create, exported, write
 from harness.broker import PROGRAM
 from harness.layouts import TOKEN
 from harness.rest import ask, call, cluster_url
@@ -23,22 +23,6 @@ START_MS = 1_767_312_000_000
 ODD = [{"key": b"\xfe\x01", "value": "\ufeffa\r\nb\u2028",
         "headers": [("h", b"\0\xff"), ("h", None), ("e", b"")]},
        {"key": b"", "value": None}, {"value": b""}, {"key": (7).to_bytes(8), "value": '{"price": 1.10}'}]
-
-
-def contents(service, topic, partitions):
-    """All that a consumer sees of the records, by partition and offset."""
-    consumer = Consumer(service.of_librdkafka(group_id="unused", enable_partition_eof=True,
-                                              enable_auto_commit=False, fetch_wait_max_ms=10))
-    consumer.assign([TopicPartition(topic, number, 0) for number in range(partitions)])
-    found = []
-    while partitions:
-        if (one := consumer.poll(30)).error():
-            partitions -= 1
-        else:
-            found.append((one.partition(), one.offset(), one.timestamp(), one.key(), one.value(),
-                          one.headers()))
-    consumer.close()
-    return sorted(found, key=lambda one: one[:2])
 
 
 def fill(service, name):
@@ -88,7 +72,8 @@ def test_the_commands_copy_a_topic_or_a_slice(service, name):
                    "--from-time", str(START_MS + 14), "--max-records", "2").stdout
     assert [json.loads(line)["value"] for line in part.splitlines()] == ['{"n":11}', '{"n":13}']
     create(service, f"{name}-one")
-    refused = command(service, "import", "--topic", f"{name}-one", stdin=b'{"value":"a"}\n' + part)
+    refused = command(service, "import", "--topic", f"{name}-one", "--keep-partitions",
+                      stdin=b'{"value":"a"}\n' + part)
     assert refused.returncode == 1 and b"from partition 1, which the topic" in refused.stderr
     assert command(service, "import", "--topic", f"{name}-one", "--partition-by-key", "--new-timestamps",
                    stdin=part + b'\n{"value":"x","is_aborted":true}\n').returncode == 0

@@ -51,6 +51,9 @@ std::vector<Backlog> partitions_of(const GroupState& group, ReadLogs& logs) {
       const std::int64_t held = is_known ? std::max<std::int64_t>(end->second - logs.starts[own], 0) : 0;
       if (is_known && held == 0 && !all.contains(own)) continue;
       Backlog& backlog = all.try_emplace(own, Backlog{own}).first->second;
+      const std::int64_t stable_end = logs.stable_ends[own];
+      if (is_known && stable_end < end->second && (backlog.lacks_offset() || *backlog.offset >= stable_end))
+        backlog.held_at = partition.leader;
       // The lag that a share group's coordinator reports has the deleted offsets until the next fetch.
       if (is_known && backlog.lag > held) backlog.lag = held;
       if (!is_known || !backlog.lacks_offset()) continue;
@@ -161,25 +164,32 @@ Outcome<std::vector<GroupBacklog>> backlogs_of(Requester& requester, GroupStates
   return all;
 }
 
-GroupLags lags_of(const GroupStates& groups, ReadLogs& logs) {
-  GroupLags lags;
-  for (const GroupState& group : groups)
-    if (!group.positions.empty()) lags[group.info.group_id] = sum_of_backlogs(partitions_of(group, logs)).lag;
+SampledLags lags_of(const GroupStates& groups, ReadLogs& logs) {
+  SampledLags lags;
+  for (const GroupState& group : groups) {
+    if (group.positions.empty()) continue;
+    const std::vector<Backlog> partitions = partitions_of(group, logs);
+    lags.of_groups[group.info.group_id] = sum_of_backlogs(partitions).lag;
+    for (const Backlog& one : partitions)
+      if (one.lag > 0) lags.of_partitions.emplace_back(lag_key(group.info.group_id, one.partition), *one.lag);
+  }
+  std::ranges::sort(lags.of_partitions);
   return lags;
 }
 
 std::optional<std::int64_t> catch_up_ms(std::optional<std::int64_t> lag,
                                         std::span<const HistoryPoint> points) {
-  constexpr std::size_t kSamples = 7;
+  constexpr std::ptrdiff_t kStandstill = 3;  // samples
   constexpr double kMaxMs = 1e15;
   if (!lag || *lag == 0) return lag;
   if (points.empty() || !points.back().lag) return std::nullopt;
   const HistoryPoint& last = points.back();
   // Of equal peaks, the fall begins at the last one.
-  const HistoryPoint* peak = &points[points.size() - std::min(points.size(), kSamples)];
+  const HistoryPoint* peak = &points[points.size() - std::min(points.size(), History::kPartitionSamples)];
   for (const HistoryPoint& point : std::span(peak, &last + 1))
     if (point.lag >= peak->lag) peak = &point;
   if (peak == &last || last.time_ms <= peak->time_ms) return std::nullopt;
+  if (&last - peak > kStandstill && (&last - kStandstill)->lag <= last.lag) return std::nullopt;
   const double ms_per_offset =
       static_cast<double>(last.time_ms - peak->time_ms) / static_cast<double>(*peak->lag - *last.lag);
   return static_cast<std::int64_t>(std::clamp(static_cast<double>(*lag) * ms_per_offset, 1.0, kMaxMs));

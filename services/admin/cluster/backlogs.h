@@ -26,6 +26,8 @@ struct Backlog {
   // Without an offset within the log, all records of the partition.
   std::optional<std::int64_t> lag = {};
   std::optional<std::int64_t> age_ms = {};  // of the next record; 0 if there is none to read
+  // The partition's leader, if a member that reads only committed records may wait for an open transaction.
+  std::optional<std::int32_t> held_at = {};
 
   bool lacks_offset() const { return !offset || (end && *offset > *end); }
 };
@@ -50,11 +52,11 @@ enum class Ages : std::uint8_t { kOmitted, kIncluded };
 Outcome<std::vector<GroupBacklog>> backlogs_of(Requester& requester, GroupStates groups, Ages ages,
                                                std::chrono::milliseconds timeout);
 
-// The sums of the same backlogs, without a fetch. So markers count in a partition without an offset.
-GroupLags lags_of(const GroupStates& groups, ReadLogs& logs);
+// The same backlogs, without a fetch. So markers count in a partition without an offset.
+SampledLags lags_of(const GroupStates& groups, ReadLogs& logs);
 
-// How long a lag lasts if it falls as fast as it has since its peak in the last seven samples. None if it has
-// not fallen.
+// How long the lag of a partition lasts if it falls as fast as it has since its peak in the last seven
+// samples. None if it has not fallen in the last three.
 std::optional<std::int64_t> catch_up_ms(std::optional<std::int64_t> lag,
                                         std::span<const HistoryPoint> points);
 

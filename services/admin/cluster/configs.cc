@@ -11,14 +11,23 @@ namespace {
 
 using protocol::ErrorCode;
 
+std::unexpected<ClusterError> missing_broker(Requester& requester, const ConfigResource& resource) {
+  if (const auto all = requester.call(client::describe_cluster({.with_fenced = true})))
+    for (const auto& broker : all->brokers)
+      if (broker.broker_id == resource.broker())
+        return std::unexpected(ClusterError(
+            ClusterError::Kind::kRetriable,
+            concat("Broker ", resource.name, " is down, and only a running broker tells its settings.")));
+  return not_found(concat("Broker ", resource.name, " cannot be found."));
+}
+
 Outcome<void> check_brokers(Requester& requester, const std::vector<ConfigResource>& resources) {
   Outcome<std::set<std::int32_t>> ids;
   for (const ConfigResource& resource : resources) {
     if (resource.type != ConfigType::kBroker || resource.name.empty()) continue;
     if (ids->empty()) ids = broker_ids(requester);
     if (!ids) return unexpected(ids.error());
-    if (!ids->contains(resource.broker().value_or(-1)))
-      return not_found(concat("Broker ", resource.name, " cannot be found."));
+    if (!ids->contains(resource.broker().value_or(-1))) return missing_broker(requester, resource);
   }
   return {};
 }

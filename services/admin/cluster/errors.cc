@@ -75,6 +75,10 @@ http::Response response_of(const ClusterError& error) {
       return http::error_response(404, 40403, "This server does not host this topic-partition.");
     case ClusterError::Kind::kNotFound:
       return http::error_response(404, 404, error.message);
+    case ClusterError::Kind::kConflict:
+      return http::error_response(409, 40901, error.message);
+    case ClusterError::Kind::kRisky:
+      return http::error_response(409, 40902, error.message);
     case ClusterError::Kind::kTooLarge:
       return http::error_response(413, 413, error.message);
     case ClusterError::Kind::kRetriable:

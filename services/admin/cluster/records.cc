@@ -114,7 +114,10 @@ Outcome<Leaders> wanted_partitions(Requester& requester, const RecordQuery& quer
   Leaders wanted;
   for (std::int32_t number = first; number <= last; ++number) {
     const auto leader = leaders.find({query.topic, number});
-    if (leader == leaders.end()) return refuse(ErrorCode::kLeaderNotAvailable);
+    if (leader == leaders.end())
+      return refuse(ErrorCode::kLeaderNotAvailable,
+                    concat("Partition ", number, " of ", query.topic, " has no leader.",
+                           first == last ? "" : " The others can be read one at a time."));
     wanted.insert(*leader);
     const Topic& topic = topics->front();
     epochs.push_back(
@@ -191,6 +194,9 @@ Outcome<RecordPage> read_records(Requester& requester, RecordQuery query) {
   std::vector<ReadablePartition> logs;
   for (const auto& [partition, leader] : *partitions) {
     OffsetRange range{(*earliest)[partition], (*latest)[partition]};
+    if (query.search)
+      range.earliest_offset =
+          std::max(range.earliest_offset, std::min(query.search->first_offset, range.latest_offset));
     if (logs.size() < query.end_offsets.size()) {
       const std::int64_t end = query.end_offsets[logs.size()];
       // A new leader may catch up. Otherwise the log was cut, or the topic was created again.

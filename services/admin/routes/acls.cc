@@ -2,10 +2,12 @@
 #include <span>
 
 #include "client/admin/acls.h"
+#include "client/admin/spelling.h"
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
 #include "protocol/acl_rules.h"
 #include "services/admin/list.h"
+#include "services/admin/routes/cautions.h"
 #include "services/admin/row.h"
 
 namespace barnabas::services {
@@ -113,8 +115,11 @@ void await_acls(Job& job, const std::vector<AclEntry>& acls, bool exist) {
 
 // Invalid entries are rejected here, so that the cluster creates all entries or none.
 void create_all(Job& job, const std::vector<AclEntry>& acls) {
-  for (const AclEntry& acl : acls)
+  for (const AclEntry& acl : acls) {
     if (std::string fault = protocol::acl_fault(acl); !fault.empty()) job.refuse(std::move(fault));
+    if (std::string fault = client::misspelling_in_acl(acl); !fault.empty()) job.refuse(std::move(fault));
+    caution_about_new_acl(job, acl);
+  }
   // The cluster's level may not allow ranges of addresses, so these go first.
   std::vector<AclEntry> ranges, others;
   for (const AclEntry& acl : acls) (acl.host.contains('/') ? ranges : others).push_back(acl);
@@ -150,13 +155,15 @@ Json delete_acls(Job& job) {
   // Required, so that a forgotten parameter does not delete all entries.
   for (const std::string_view needed : {"resource_type", "pattern_type", "operation", "permission"})
     if (!job.request.query_value(needed)) return job.bad_request(concat("'", needed, "' is missing."));
-  const std::vector<AclEntry> deleted = job.ask(client::delete_acls({read_filter(job)}));
+  const client::AclFilter filter = read_filter(job);
+  caution_about_deleted_acls(job, filter);
+  const std::vector<AclEntry> deleted = job.ask(client::delete_acls({filter}));
   await_acls(job, deleted, false);
   return {{"data", acls_json(job, deleted)}};
 }
 
 std::vector<QueryParameter> parameters(bool deletes) {
-  return {
+  std::vector<QueryParameter> all{
       {"resource_type", "string", "TOPIC, GROUP, CLUSTER, TRANSACTIONAL_ID, ... or ANY.", deletes},
       {"resource_name", "string", "The resource's name; all by default."},
       {"pattern_type", "string", "LITERAL, PREFIXED, ANY, or MATCH: what decides about the name.", deletes},
@@ -164,6 +171,8 @@ std::vector<QueryParameter> parameters(bool deletes) {
       {"host", "string", "The client's address; all by default."},
       {"operation", "string", "READ, WRITE, ... or ANY.", deletes},
       {"permission", "string", "ALLOW, DENY or ANY.", deletes}};
+  if (deletes) all.push_back(kCautious);
+  return all;
 }
 
 }  // namespace
@@ -174,10 +183,11 @@ Rows acl_rows() {
           "The access control entries that match the parameters; all by default.",
           Right{Operation::kDescribe}, search_acls, "AclDataList", "", parameters(false)),
       Row("POST", "/v3/clusters/{cluster_id}/acls", "createKafkaAcls", "Creates an access control entry.",
-          Right{Operation::kAlter}, create_acl, "AclData", "CreateAclRequestData", {}, {.status = 201}),
+          Right{Operation::kAlter}, create_acl, "AclData", "CreateAclRequestData", {kCautious},
+          {.status = 201}),
       Row("POST", "/v3/clusters/{cluster_id}/acls:batch", "batchCreateKafkaAcls",
           "Creates several access control entries, all or none.", Right{Operation::kAlter}, create_acls,
-          "AclDataList", "CreateAclRequestDataList", {}, {.status = 201}),
+          "AclDataList", "CreateAclRequestDataList", {kCautious}, {.status = 201}),
       Row("DELETE", "/v3/clusters/{cluster_id}/acls", "deleteKafkaAcls",
           "Deletes the matching access control entries and returns them.", Right{Operation::kAlter},
           delete_acls, "DeletedAclDataList", "", parameters(true)),

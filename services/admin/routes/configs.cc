@@ -3,6 +3,7 @@
 #include "common/strings/text.h"
 #include "services/admin/cluster/configs.h"
 #include "services/admin/list.h"
+#include "services/admin/routes/cautions.h"
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 
@@ -143,9 +144,11 @@ Json get_config(Job& job) {
 
 // The settings of Redpanda's admin API name super users, so they need the same right as ACLs.
 void apply_config_changes(Job& job, const std::vector<ConfigChange>& changes, bool validate_only) {
-  for (const ConfigChange& change : changes)
+  for (const ConfigChange& change : changes) {
     if (change.name.starts_with("barnabas.redpanda."))
       job.require(Right{Operation::kAlter}, kClusterResource);
+    caution_about_setting(job, change.name);
+  }
   job.call(cluster::alter_configs, resource_in_path(job), changes, validate_only);
 }
 
@@ -217,10 +220,11 @@ Rows config_rows() {
       Row("GET", "/v3/clusters/{cluster_id}/brokers/{broker_id}/configs/{name}", "getBrokerConfig",
           "One config.", Right{Operation::kDescribeConfigs}, get_config, "BrokerConfigData"),
       Row("PUT", "/v3/clusters/{cluster_id}/brokers/{broker_id}/configs/{name}", "updateBrokerConfig",
-          "Sets one config.", Right{Operation::kAlterConfigs}, put_config, "", "UpdateConfigRequestData"),
+          "Sets one config.", Right{Operation::kAlterConfigs}, put_config, "", "UpdateConfigRequestData",
+          {kCautious}),
       Row("DELETE", "/v3/clusters/{cluster_id}/brokers/{broker_id}/configs/{name}", "deleteBrokerConfig",
           "Deletes one config, so that the next lower level applies.", Right{Operation::kAlterConfigs},
-          put_config, ""),
+          put_config, "", "", {kCautious}),
       Row("POST", "/v3/clusters/{cluster_id}/brokers/{broker_id}/configs:alter", "alterBrokerConfigs",
           "Sets and deletes several configs, all or none.", Right{Operation::kAlterConfigs}, alter_configs,
           "", "AlterConfigBatchRequestData"),

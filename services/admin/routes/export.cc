@@ -1,6 +1,7 @@
 // The records of a topic or of a search as JSON lines.
 #include <chrono>
 
+#include "services/admin/cluster/topics.h"
 #include "services/admin/row.h"
 #include "services/admin/scan/exported_schemas.h"
 #include "services/admin/scan/lines.h"
@@ -26,6 +27,8 @@ class RecordExport : public std::enable_shared_from_this<RecordExport> {
   Json start(Job& job) {
     Response response{.content_type = std::string(kLinesType)};
     const std::int64_t hidden = scan::hidden_offsets(job, question_);
+    partitions_ =
+        job.call(cluster::topic, question_.query.topic, cluster::Reassignments::kOmitted).partitions.size();
     if (job.failed()) return {};
     const scan::ScanPage page = job.take(next_page(job, response.body));
     if (job.flag("paged")) {
@@ -61,6 +64,7 @@ class RecordExport : public std::enable_shared_from_this<RecordExport> {
     const TopicEncryption source = job.service.encryption(question_.query.topic);
     for (const Record& record : page->records) {
       Json marks = schemas.marks_of(record);
+      marks[scan::kPartitionsCount] = partitions_;
       if (!source.key.empty() && record.value && !source.is_ciphertext(stored_value(record)))
         marks["fields"][scan::kWasEncrypted] = true;
       lines += scan::line_of(question_, record, marks);
@@ -101,7 +105,8 @@ class RecordExport : public std::enable_shared_from_this<RecordExport> {
 
   const Call call_;
   RecordQuestion question_;
-  std::int64_t left_;  // records
+  std::int64_t left_;           // records
+  std::size_t partitions_ = 0;  // of the topic
   bool is_complete_ = false;
   std::int64_t missing_schemas_ = 0;  // records of the last page
   Time read_at_;                      // of the last page

@@ -1,13 +1,9 @@
 // Writes many records with their bytes: those of JSON lines, or those of a search in another topic.
-#include <set>
-
-#include "common/clock.h"
-#include "common/mutex.h"
-#include "services/admin/cluster/configs.h"
-#include "services/admin/cluster/topics.h"
+#include "services/admin/cluster/paging/committed_records.h"
 #include "services/admin/conversions.h"
 #include "services/admin/request_check.h"
 #include "services/admin/routes/key_hash.h"
+#include "services/admin/routes/record_write.h"
 #include "services/admin/row.h"
 #include "services/admin/scan/decoded_edits.h"
 #include "services/admin/scan/imported_schemas.h"
@@ -16,30 +12,6 @@
 
 namespace barnabas::services {
 namespace {
-
-// Where and how the records of a request are written.
-struct Destination {
-  std::string topic;
-  bool keeps_partitions = false, keeps_timestamps = false, allows_protected = false;
-  bool allows_expired = false, is_dry_run = false;
-  std::optional<client::KeyHash> key_hash = {};  // none: that of the topic, when a key needs it
-  std::set<std::string> warnings = {};           // the same texts for all parts of a transfer
-
-  Json key_hash_json() const { return key_hash ? Json(client::key_hash_name(*key_hash)) : Json(); }
-};
-
-// Returns the number of its partitions.
-std::int32_t check_destination(Job& job, const Destination& to) {
-  job.require(Operation::kWrite, ResourceType::kTopic, to.topic);
-  const std::vector<Topic> found = job.call(cluster::find_topics, std::vector{to.topic});
-  if (found.empty()) {
-    job.not_found(concat("The topic ", to.topic, " does not exist. Create it first."));
-    return 0;
-  }
-  if (job.service.protects(found.front()) && !to.allows_protected)
-    job.refuse(concat("The topic ", to.topic, " is protected. Writing to it needs allow_protected."));
-  return static_cast<std::int32_t>(found.front().partitions.size());
-}
 
 // For records from an encrypted topic. A command cannot see whether its server encrypts.
 void require_encryption(Job& job, const Destination& to) {
@@ -52,7 +24,7 @@ void require_encryption(Job& job, const Destination& to) {
                       " would store them as plain text. That needs allow_plain_text."));
 }
 
-void check_import_encryption(Job& job, Destination& to, const std::vector<const Json*>& lines) {
+void check_import_encryption(Job& job, const Destination& to, const std::vector<const Json*>& lines) {
   const auto is_marked = [](const Json* line) {
     const auto fields = line->find("fields");
     return fields != line->end() && fields->contains(scan::kWasEncrypted);
@@ -61,7 +33,7 @@ void check_import_encryption(Job& job, Destination& to, const std::vector<const 
     require_encryption(job, to);
 }
 
-void check_copy_encryption(Job& job, Destination& to, const std::vector<NewRecord>& records,
+void check_copy_encryption(Job& job, const Destination& to, const std::vector<NewRecord>& records,
                            const TopicEncryption& source, bool allows_plain_text) {
   if (job.failed() || source.key.empty()) return;
   const auto is_left = [&source](const NewRecord& one) {
@@ -73,89 +45,6 @@ void check_copy_encryption(Job& job, Destination& to, const std::vector<NewRecor
         "it.");
   else if (!allows_plain_text)
     require_encryption(job, to);
-}
-
-// The results of the records of one request. Any thread.
-struct Deliveries {
-  Deliveries(std::size_t count, client::Callback<void> all_arrived)
-      : left(count), done(std::move(all_arrived)) {}
-
-  void arrived(const Outcome<ProducedRecord>& outcome) {
-    const MutexLock lock(mutex);
-    if (outcome) ++written;
-    if (!outcome && !error) error = outcome.error();
-    if (--left == 0) done({});
-  }
-
-  Mutex mutex;
-  std::size_t left GUARDED_BY(mutex), written GUARDED_BY(mutex) = 0;
-  std::optional<ClusterError> error GUARDED_BY(mutex);
-  client::Callback<void> done GUARDED_BY(mutex);
-};
-
-// Retention counts from the timestamps, so it would delete old records within minutes.
-void check_retention(Job& job, const Destination& to, std::int64_t oldest_ms) {
-  constexpr std::string_view kWaysOut =
-      ", use new timestamps, or allow that with --allow-expired or allow_expired.";
-  auto entries =
-      job.rights.allows(Operation::kDescribeConfigs, ResourceType::kTopic, to.topic, Audit::kAllowed)
-          ? cluster::configs_of(job.requester, {.name = to.topic})
-          : cluster::refuse(ErrorCode::kTopicAuthorizationFailed);
-  if (!entries) {
-    entries.error().message =
-        concat("The retention of ", to.topic, " cannot be read, and may delete the records at once. ",
-               entries.error().message, " Get DescribeConfigs on the topic", kWaysOut);
-    job.fail(std::move(entries.error()));
-    return;
-  }
-  std::map<std::string, std::string> settings;
-  for (const ConfigEntry& entry : *entries) settings[entry.name] = entry.value.value_or("");
-  const std::int64_t retention_ms = parse_number<std::int64_t>(settings["retention.ms"]).value_or(-1);
-  if (retention_ms >= 0 && SystemClock().wall_ms() - oldest_ms > retention_ms &&
-      settings["cleanup.policy"].contains("delete") && settings["message.timestamp.type"] != "LogAppendTime")
-    job.refuse(concat("A record is older than retention.ms=", retention_ms, " of ", to.topic,
-                      ", and would be deleted at once. Raise that setting", kWaysOut));
-}
-
-// Checks all records, and decides on their partitions and timestamps.
-void address_records(Job& job, Destination& to, std::int32_t partitions, std::vector<NewRecord>& records) {
-  std::int64_t oldest_ms = INT64_MAX;
-  for (NewRecord& record : records) {
-    record.topic = to.topic;
-    if (!to.keeps_partitions) record.partition.reset();
-    if (!to.keeps_timestamps) record.timestamp_ms.reset();
-    if (record.partition >= partitions)
-      job.refuse(concat("A record is from partition ", *record.partition, ", which the topic ", to.topic,
-                        " lacks. Add partitions, or let the keys choose them."));
-    if (record.timestamp_ms >= 0) oldest_ms = std::min(oldest_ms, *record.timestamp_ms);
-    if (!record.key || record.partition) continue;
-    if (!to.key_hash) to.key_hash = key_hash_of_topic(job, to.topic);
-    record.key_hash = *to.key_hash;
-  }
-  if (!job.failed() && oldest_ms != INT64_MAX && !to.allows_expired) check_retention(job, to, oldest_ms);
-}
-
-// Waits for the results.
-void write_records(Job& job, const Destination& to, const std::vector<NewRecord>& records) {
-  if (job.failed() || to.is_dry_run || records.empty()) return;
-  job.begin_change();
-  std::shared_ptr<Deliveries> results;
-  auto pending = job.requester.begin<void>([&](client::Callback<void> done) {
-    results = std::make_shared<Deliveries>(records.size(), std::move(done));
-    for (const NewRecord& record : records)
-      cluster::produce(*job.service.producer, record,
-                       [results](const Outcome<ProducedRecord>& outcome) { results->arrived(outcome); });
-  });
-  const auto arrived = pending.get();
-  const MutexLock lock(results->mutex);
-  if (arrived && !results->error) return;
-  ClusterError error = results->error ? *results->error : ClusterError(arrived.error());
-  if (error.kind == ClusterError::Kind::kUnknownTopicOrPartition) error.kind = ClusterError::Kind::kNotFound;
-  error.message =
-      concat(error.kind == ClusterError::Kind::kRetriable || !arrived ? "At least " : "", results->written,
-             records.size() == 1 ? " of 1 record was" : concat(" of these ", records.size(), " records were"),
-             " written. ", error.message);
-  job.fail(std::move(error));
 }
 
 // The values of the body, with the items of each array in its place.
@@ -172,92 +61,157 @@ std::vector<const Json*> lines_in_body(Job& job) {
   return lines;
 }
 
+// Without the parameter, records keep their partitions unless their topic had another number of them.
+// Otherwise the keys would not be where the topic's producers put them.
+void choose_partition(const Job& job, const Json& line, RecordWrite& write, NewRecord& record) {
+  const auto before = JsonFields(line).integer(scan::kPartitionsCount, 1, INT32_MAX);
+  if (job.request.query_value("keep_partitions")) {
+    if (!job.flag("keep_partitions")) record.partition.reset();
+  } else if (record.partition && before && before != write.partitions()) {
+    record.partition = record.key ? std::nullopt : std::optional(*record.partition % write.partitions());
+    write.warnings.insert(concat("The export is from a topic with another number of partitions than ",
+                                 write.to.topic, ", so the keys choose their partitions."));
+  }
+}
+
+// The hash by which the lines' producers have placed the keys; the lines may name their topic's partitions.
+client::FoundKeyHash key_hash_of_lines(const std::vector<const Json*>& lines,
+                                       const std::vector<Result<NewRecord, std::string>>& records,
+                                       std::int32_t partitions) {
+  constexpr std::size_t kMaxSamples = 500;
+  client::KeySamples samples;
+  for (std::size_t at = 0; at < lines.size() && samples.size() < kMaxSamples; ++at) {
+    if (!records[at] || !records[at]->key || !records[at]->partition) continue;
+    partitions = static_cast<std::int32_t>(
+        JsonFields(*lines[at]).integer(scan::kPartitionsCount, 1, INT32_MAX).value_or(partitions));
+    samples.emplace(as_text(*records[at]->key), *records[at]->partition);
+  }
+  return client::detect_key_hash(samples, partitions);
+}
+
+// Returns the number of aborted records, which it leaves out.
+std::size_t add_lines(Job& job, const std::vector<const Json*>& lines, RecordWrite& write) {
+  std::vector<Result<NewRecord, std::string>> records;
+  records.reserve(lines.size());
+  for (const Json* line : lines) records.push_back(scan::record_of_line(*line));
+  const client::FoundKeyHash found = key_hash_of_lines(lines, records, write.partitions());
+  if (found.hash) write.to.key_hash_if_empty = *found.hash;
+  if (constexpr int kEnoughKeys = 5; found.keys >= kEnoughKeys && !found.possible() &&
+                                     !job.request.query_value("keep_partitions") &&
+                                     !lines.front()->contains(scan::kPartitionsCount))
+    write.warnings.insert(
+        concat("The keys keep the partitions of their lines, but no usual hash would put them "
+               "there in ",
+               write.to.topic, "."));
+  const bool keeps_timestamps = !job.request.query_value("keep_timestamps") || job.flag("keep_timestamps");
+  std::size_t aborted = 0;
+  for (std::size_t at = 0; at < lines.size(); ++at) {
+    if (!records[at]) {
+      write.refuse(at, std::move(records[at].error()));
+    } else if (JsonFields(*lines[at]).boolean("is_aborted").value_or(false)) {
+      ++aborted;
+    } else {
+      choose_partition(job, *lines[at], write, *records[at]);
+      if (!keeps_timestamps) records[at]->timestamp_ms.reset();
+      write.add(at, std::move(*records[at]));
+    }
+  }
+  return aborted;
+}
+
 Json import_records(Job& job) {
-  const auto keeps = [&job](const char* name) { return !job.request.query_value(name) || job.flag(name); };
-  Destination to{job.parameter("topic_name"), keeps("keep_partitions"),  keeps("keep_timestamps"),
-                 job.flag("allow_protected"), job.flag("allow_expired"), job.flag("dry_run")};
-  to.key_hash = named_key_hash(job, job.request.query_value("key_hash").value_or("auto"));
   const std::vector<const Json*> lines = lines_in_body(job);
   if (lines.size() > most_written_records())
     return job.fail(
         {ClusterError::Kind::kTooLarge, concat("A request may have ", most_written_records(), " records.")});
-  std::vector<NewRecord> records;
-  std::vector<const Json*> kept;  // the lines of these records
-  for (const Json* const& line : lines) {
-    auto record = scan::record_of_line(*line);
-    if (!record)
-      return job.bad_request(
-          concat(record.error(), " This is value ", &line - lines.data() + 1, " of the body."));
-    if (JsonFields(*line).boolean("is_aborted").value_or(false)) continue;
-    records.push_back(std::move(*record));
-    kept.push_back(line);
-  }
-  const std::size_t count = records.size();
-  const std::int32_t partitions = check_destination(job, to);
-  address_records(job, to, partitions, records);
+  const auto first_line = parse_number<std::uint32_t>(job.request.query_value("first_line").value_or("1"));
+  if (!first_line) return job.bad_request("'first_line' must be the number of a line.");
+  std::vector<std::int64_t> breaks;  // before each value; few requests need them
+  const auto place_of = [&](std::size_t at) {
+    if (breaks.empty()) breaks = scan::line_breaks_before_values(job.request.body);
+    return concat("Line ", *first_line + (at < breaks.size() ? breaks[at] : 0));
+  };
+  RecordWrite write(
+      job,
+      {job.parameter("topic_name"), job.flag("allow_protected"), job.flag("allow_expired"),
+       job.flag("dry_run"), named_key_hash(job, job.request.query_value("key_hash").value_or("auto"))},
+      place_of);
+  if (job.failed()) return {};
+  const std::size_t aborted = add_lines(job, lines, write);
+  write.check();
+  std::vector<const Json*> kept;  // the lines of the records
+  for (const std::size_t at : write.indexes()) kept.push_back(lines[at]);
   scan::DecodedEdits edits(job);
-  for (std::size_t at = 0; at < count; ++at) edits.check(*kept[at], records[at]);
-  check_import_encryption(job, to, kept);
-  scan::ImportedSchemas schemas(job, job.request.query_value("schema_ids").value_or(""), to.warnings);
-  if (!job.flag("keep_schema_ids"))
-    for (std::size_t at = 0; at < count; ++at) schemas.add(*kept[at], records[at]);
-  schemas.apply(partitions, to.is_dry_run);
-  write_records(job, to, records);
-  return {{"kind", "BarnabasRecordImport"},
-          {"topic_name", to.topic},
-          {"dry_run", to.is_dry_run},
-          {"records_count", count},
-          {"aborted_count", lines.size() - count},
-          {"schema_ids", schemas.mapping()},
-          {"key_hash", to.key_hash_json()},
-          {"warnings", to.warnings}};
+  for (std::size_t at = 0; at < kept.size(); ++at) edits.check(*kept[at], write.records()[at]);
+  check_import_encryption(job, write.to, kept);
+  scan::ImportedSchemas schemas(job, job.request.query_value("schema_ids").value_or(""), write.warnings);
+  if (!job.flag("keep_schema_ids")) {
+    for (const Json* line : lines) schemas.add_bundles(*line);
+    for (std::size_t at = 0; at < kept.size(); ++at) schemas.add(*kept[at], write.records()[at]);
+  }
+  schemas.apply(write.partitions(), write.to.is_dry_run);
+  return write.write({{"kind", "BarnabasRecordImport"},
+                      {"topic_name", write.to.topic},
+                      {"aborted_count", aborted},
+                      {"schema_ids", schemas.mapping()}});
 }
 
-std::optional<Buffer> stored_bytes(std::optional<Buffer>& shown, std::optional<UsedSchema>& used) {
-  if (used && used->error.empty()) return std::move(used->stored);
-  return std::move(shown);
+// A page also ends by time, so the records of a dry run may take several.
+scan::ScanPage page_to_copy(Job& job, RecordQuestion question, std::optional<std::int32_t> promised) {
+  const auto most = static_cast<std::int32_t>(std::min<std::size_t>(kMaxPageRecords, most_written_records()));
+  const std::int32_t wanted = std::clamp(promised.value_or(most), 1, most);
+  question.query.limit = wanted;
+  scan::ScanPage page = job.take(scan::scan_page(job, question, scan::ScanUse::kTransfer));
+  const auto lacks_records = [&] {
+    std::int64_t bytes = 0;
+    for (const Record& record : page.records) bytes += cluster::content_bytes(record);
+    return promised && std::ssize(page.records) < std::min(*promised, wanted) &&
+           bytes <= question.query.max_bytes;
+  };
+  while (lacks_records() && page.cursor && scan::move_to_cursor(question, *page.cursor) && !job.failed()) {
+    question.query.limit = wanted - static_cast<std::int32_t>(page.records.size());
+    scan::ScanPage more = job.take(scan::scan_page(job, question, scan::ScanUse::kTransfer));
+    std::ranges::move(more.records, std::back_inserter(page.records));
+    page.cursor = std::move(more.cursor);
+    page.searched_offsets = more.searched_offsets;
+  }
+  return page;
 }
 
 Json copy_records(Job& job) {
-  RecordQuestion question = read_record_question(job.request);
+  const RecordQuestion question = read_record_question(job.request);
   if (!question.error.empty()) return job.bad_request(question.error);
   const auto is_set = [&job](const char* name) { return job.body.boolean(name).value_or(false); };
-  Destination to{job.body.required_text("to_topic"), is_set("keep_partitions"), is_set("keep_timestamps"),
-                 is_set("allow_protected"),          is_set("allow_expired"),   job.is_dry_run()};
-  to.key_hash = named_key_hash(job, job.body.text("key_hash").value_or("auto"));
+  Destination to{job.body.required_text("to_topic"), is_set("allow_protected"), is_set("allow_expired"),
+                 job.is_dry_run(), named_key_hash(job, job.body.text("key_hash").value_or("auto"))};
   // The scan could meet its own copies.
   if (to.topic == question.query.topic) job.refuse("The records must go to another topic.");
-  const std::int32_t partitions = check_destination(job, to);
+  scan::ScanPage page;
+  RecordWrite write(job, std::move(to), [&page](std::size_t at) {
+    return concat("Offset ", page.records[at].offset, " of partition ", page.records[at].partition);
+  });
+  const std::int64_t hidden = job.failed() ? 0 : scan::hidden_offsets(job, question);
   if (job.failed()) return {};
-  question.query.limit =
-      static_cast<std::int32_t>(std::min<std::size_t>(kMaxPageRecords, most_written_records()));
-  const std::int64_t hidden = scan::hidden_offsets(job, question);
-  if (job.failed()) return {};
-  scan::ScanPage page = job.take(scan::scan_page(job, question, scan::ScanUse::kTransfer));
-  std::vector<NewRecord> records;
-  for (Record& one : page.records)
-    records.push_back({{},
-                       one.partition,
-                       one.timestamp_ms,
-                       stored_bytes(one.key, one.key_schema),
-                       stored_bytes(one.value, one.value_schema),
-                       std::move(one.headers)});
-  check_copy_encryption(job, to, records, job.service.encryption(question.query.topic),
+  page = page_to_copy(job, question, write.promised_count());
+  const bool keeps_partitions = is_set("keep_partitions"), keeps_timestamps = is_set("keep_timestamps");
+  for (std::size_t at = 0; Record & one : page.records)
+    write.add(at++, {{},
+                     keeps_partitions ? std::optional(one.partition) : std::nullopt,
+                     keeps_timestamps ? std::optional(one.timestamp_ms) : std::nullopt,
+                     stored_bytes(std::move(one.key), one.key_schema),
+                     stored_bytes(std::move(one.value), one.value_schema),
+                     std::move(one.headers)});
+  check_copy_encryption(job, write.to, write.records(), job.service.encryption(question.query.topic),
                         is_set("allow_plain_text"));
-  address_records(job, to, partitions, records);
-  write_records(job, to, records);
-  return {{"kind", "BarnabasRecordCopy"},
-          {"topic_name", question.query.topic},
-          {"dry_run", to.is_dry_run},
-          {"records_count", page.records.size()},
-          {"cursor", text_or_null(page.cursor)},
-          {"first_cursor", page.first_cursor},
-          {"searched_offsets", page.searched_offsets},
-          {"total_offsets", page.total_offsets},
-          {"hidden_offsets", hidden},
-          {"decoding_error", text_or_null(page.decoding_error)},
-          {"key_hash", to.key_hash_json()},
-          {"warnings", to.warnings}};
+  write.check();
+  return write.write({{"kind", "BarnabasRecordCopy"},
+                      {"topic_name", question.query.topic},
+                      {"cursor", text_or_null(page.cursor)},
+                      {"first_cursor", page.first_cursor},
+                      {"searched_offsets", page.searched_offsets},
+                      {"total_offsets", page.total_offsets},
+                      {"hidden_offsets", hidden},
+                      {"decoding_error", text_or_null(page.decoding_error)}});
 }
 
 }  // namespace
@@ -267,7 +221,9 @@ Rows import_rows() {
       Row("POST", "/barnabas/v1/topics/{topic_name}/records:import", "importRecords",
           "Appends the records of an export or of kcat -J, as lines or as an array. Leaves out aborted ones.",
           kWriteTopic, import_records, "RecordImportData", "RecordLine",
-          {{"keep_partitions", "boolean", "With false, the keys choose the partitions. True by default."},
+          {{"keep_partitions", "boolean",
+            "With false, the keys choose the partitions. By default they do only if the export is from a "
+            "topic with another number of partitions."},
            {"key_hash", "string",
             "How keys choose them: murmur2, crc32, fnv1a or fnv1a_reference. By default auto: as in the "
             "topic's records."},
@@ -277,12 +233,16 @@ Rows import_rows() {
            {"allow_protected", "boolean", "Whether the topic may be that of a schema registry."},
            {"allow_expired", "boolean", "Whether records may be older than the topic's retention."},
            {"allow_plain_text", "boolean", "Whether lines from an encrypted topic may become plain text."},
-           {"dry_run", "boolean", "Whether the lines are only checked and counted."}},
+           {"dry_run", "boolean", "Whether the lines are only checked and counted."},
+           {"first_line", "integer", "The number of the body's first line in its file, for messages."},
+           kSkipRefused,
+           kWriteId,
+           kPreviousWriteId},
           {.body_is_stream = true, .timeout = kRecordsTimeout, .prepare_body = scan::with_valid_kcat_lines}),
       Row("POST", "/barnabas/v1/topics/{topic_name}/records:copy", "copyRecords",
           "Appends one page of the records of a search to another topic. The cursor continues.", kReadTopic,
-          copy_records, "RecordCopyData", "RecordCopyRequest", scan::scan_parameters({}),
-          {.timeout = kRecordsTimeout}),
+          copy_records, "RecordCopyData", "RecordCopyRequest",
+          scan::scan_parameters({kSkipRefused, kWriteId, kPreviousWriteId}), {.timeout = kRecordsTimeout}),
   };
 }
 

@@ -71,10 +71,11 @@ std::optional<client::KeyHash> named_key_hash(Job& job, std::string_view name) {
   return hash;
 }
 
-client::KeyHash key_hash_of_topic(Job& job, const std::string& topic) {
+client::KeyHash key_hash_of_topic(Job& job, const std::string& topic, client::KeyHash without_keys) {
   if (job.failed()) return {};
   auto found = sample_key_hash(job, topic);
   if (found && found->has_offline && !found->hash) found = cluster::refuse(ErrorCode::kLeaderNotAvailable);
+  if (found && found->keys == 0) return without_keys;
   if (found && found->usable()) return *found->usable();
   ClusterError error =
       found ? ClusterError(ClusterError::Kind::kBadRequest, "Its latest keys are too few, or fit no hash.")

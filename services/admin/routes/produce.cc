@@ -5,6 +5,7 @@
 #include "common/strings/text.h"
 #include "services/admin/job.h"
 #include "services/admin/routes/key_hash.h"
+#include "services/admin/routes/record_write.h"
 #include "services/admin/routes/schema_content.h"
 #include "services/admin/row.h"
 #include "services/admin/time_text.h"
@@ -281,6 +282,35 @@ Json produce_batch(Job& job) {
   return encode_and_produce(job, std::move(entries), true);
 }
 
+Json write_one_record(Job& job) {
+  Entry entry = read_entry(job.parameter("topic_name"), job.document());
+  RecordWrite write(job,
+                    {job.parameter("topic_name"), job.flag("allow_protected"), true, job.flag("dry_run"),
+                     named_key_hash(job, job.request.query_value("key_hash").value_or("auto"))},
+                    [](std::size_t) { return std::string(); });
+  for (const Json* content : {entry.key_to_encode, entry.value_to_encode})
+    if (content != nullptr && JsonFields(*content).any("schema") != nullptr)
+      job.bad_request("Register the schema first, and name its subject or its id.");
+  if (entry.record.partition >= write.partitions())
+    job.refuse(concat("The topic ", write.to.topic, " has no partition ", *entry.record.partition, "."));
+  if (job.failed()) return {};
+  CallerSchemas schemas(job.service, job.rights);
+  encode_entry(job, schemas, entry);
+  using enum ClusterError::Kind;
+  if (!entry.error.empty())
+    return job.fail({entry.error_code == 50003   ? kRetriable
+                     : entry.error_code == 40301 ? kUnauthorized
+                                                 : kInvalid,
+                     std::move(entry.error)});
+  write.add(0, std::move(entry.record));
+  write.check();
+  Json json = write.write({{"kind", "BarnabasRecordWrite"}, {"topic_name", write.to.topic}});
+  if (json.is_null()) return json;
+  json["partition_id"] = write.to.is_dry_run ? Json() : Json(write.last_written().partition);
+  json["offset"] = write.to.is_dry_run ? Json() : known_number(write.last_written().offset);
+  return json;
+}
+
 }  // namespace
 
 Rows produce_rows() {
@@ -292,6 +322,14 @@ Rows produce_rows() {
       Row("POST", "/v3/clusters/{cluster_id}/topics/{topic_name}/records:batch", "produceRecordsBatch",
           "Appends the records of a list.", kRightForEach, produce_batch, "ProduceBatchResponse",
           "ProduceBatchRequest", {kProducedKeyHash}, {.status = 207}),
+      Row("POST", "/barnabas/v1/topics/{topic_name}/records:write", "writeRecord",
+          "Appends one record. With the write_id of its dry run, a repetition does not store it again.",
+          kWriteTopic, write_one_record, "RecordWriteData", "ProduceRequest",
+          {{"key_hash", "string", "As in an import."},
+           {"allow_protected", "boolean", "Whether the topic may be that of a schema registry."},
+           {"dry_run", "boolean", "Whether the record is only checked."},
+           kWriteId},
+          {.timeout = kRecordsTimeout}),
   };
 }
 

@@ -119,6 +119,7 @@ void read_search(const Request& request, RecordParameters& parameters, RecordQue
   search.matches = read_record_filter(
       request, parameters, question.key == ContentFormat::kBase64 || question.value == ContentFormat::kBase64,
       question.filter_error);
+  search.first_offset = parameters.integer(kFirstOffset.name, 0, INT64_MAX).value_or(0);
   search.time_ms = parameters.time("time");
   search.end_time_ms = parameters.time("end_time");
   if (search.end_time_ms && search.time_ms > search.end_time_ms)
@@ -182,10 +183,16 @@ Json record_json(const RecordQuestion& question, const Record& record) {
             {"timestamp", format_time(record.timestamp_ms)},
             {"timestamp_type", record.log_append_time ? "LOG_APPEND_TIME" : "CREATE_TIME"}};
   if (record.is_aborted) json["is_aborted"] = true;
-  add_content(json, "key", record.key, question.key);
-  add_content(json, "value", record.value, question.value);
-  if (record.key_schema) json["key_schema"] = used_schema_json(*record.key_schema);
-  if (record.value_schema) json["value_schema"] = used_schema_json(*record.value_schema);
+  add_content(json, "key",
+              question.shows_stored_key ? stored_bytes(record.key, record.key_schema) : record.key,
+              question.key);
+  add_content(json, "value",
+              question.shows_stored_value ? stored_bytes(record.value, record.value_schema) : record.value,
+              question.value);
+  if (record.key_schema && !question.shows_stored_key)
+    json["key_schema"] = used_schema_json(*record.key_schema);
+  if (record.value_schema && !question.shows_stored_value)
+    json["value_schema"] = used_schema_json(*record.value_schema);
   json["headers"] = Json::array();
   for (const auto& [name, value] : record.headers) {
     Json header{{"name", name}};
@@ -223,7 +230,8 @@ RecordQuestion read_record_question(const Request& request, std::int64_t limit_m
   }
   if (const auto ms = parameters.time("time")) {
     query.start = FromTime{*ms};
-    ++starts;
+    // A live tail can begin with the last records of a span of time.
+    if (!request.query_value("tail") || !request.path.ends_with("/live")) ++starts;
   }
   if (request.query_value("tail")) {
     query.start = FromTail{parameters.integer("tail", 0, INT64_MAX).value_or(0)};
@@ -242,6 +250,13 @@ RecordQuestion read_record_question(const Request& request, std::int64_t limit_m
   question.value = parameters.format("value", query.value_decoding);
   read_search(request, parameters, question);
   read_fields(parameters, query);
+  if (parse_flag(request.query_value(kDecodeForFilters.name).value_or("")).value_or(false) &&
+      (question.search.matches || query.add_fields)) {
+    question.shows_stored_key = query.key_decoding == Decoding::kNone;
+    question.shows_stored_value = query.value_decoding == Decoding::kNone;
+    if (question.shows_stored_key) query.key_decoding = Decoding::kAuto;
+    if (question.shows_stored_value) query.value_decoding = Decoding::kAuto;
+  }
   question.error = parameters.error();
   return question;
 }
@@ -278,6 +293,11 @@ Outcome<std::optional<std::string>> take_filter_error(const RecordQuestion& ques
   return unexpected(
       ClusterError(page.lacks_registry ? ClusterError::Kind::kRetriable : ClusterError::Kind::kBadRequest,
                    concat("The filter cannot decode a record. ", error, kIncompleteHint)));
+}
+
+std::optional<Buffer> stored_bytes(std::optional<Buffer> shown, const std::optional<UsedSchema>& used) {
+  if (used && used->error.empty()) return used->stored;
+  return shown;
 }
 
 Json fields_json(const Record& record) {

@@ -27,6 +27,12 @@ inline constexpr QueryParameter kFilterIgnoresCase{"ignore_case", "boolean",
 inline constexpr QueryParameter kFilterCondition{
     "where", "string",
     "Only records whose fields meet this condition, such as customer.id = 7; up to 1024 bytes."};
+inline constexpr QueryParameter kFirstOffset{
+    "first_offset", "integer", "Only records with this offset or a higher one, in each partition."};
+inline constexpr QueryParameter kEndTime{"end_time", "string", "Only records with an earlier timestamp."};
+inline constexpr QueryParameter kDecodeForFilters{"decode_for_filters", "boolean",
+                                                  "Whether 'text', 'where' and 'fields' see what auto "
+                                                  "decodes, although the format is text, json or base64."};
 inline constexpr QueryParameter kAllowIncomplete{
     "allow_incomplete", "boolean",
     "Whether it is no error if the filter cannot decode a record, or an export or a copy lacks records or "
@@ -41,7 +47,8 @@ struct RecordQuestion {
   RecordSearch search;
   std::optional<std::int64_t> limit;  // as it was given
   ContentFormat key = ContentFormat::kText, value = ContentFormat::kText;
-  std::string error;  // about the first invalid parameter
+  bool shows_stored_key = false, shows_stored_value = false;  // although they are decoded
+  std::string error;                                          // about the first invalid parameter
   bool allows_incomplete = false;
   // Set by the filter, and cleared by take_filter_error().
   std::shared_ptr<std::string> filter_error = std::make_shared<std::string>();
@@ -59,6 +66,9 @@ Outcome<RecordPage> read_decoded(Job& job, RecordQuery query);
 // Why the filter could not look into a record since the last call. That is a failure, unless the question
 // allows it.
 Outcome<std::optional<std::string>> take_filter_error(const RecordQuestion& question, const RecordPage& page);
+
+// Of a key or a value that may have been decoded.
+std::optional<Buffer> stored_bytes(std::optional<Buffer> shown, const std::optional<UsedSchema>& used);
 
 Json fields_json(const Record& record);
 Json records_json(const RecordQuestion& question, std::span<const Record> records);

@@ -74,6 +74,21 @@ Json search_records(Job& job) {
           {"data", records_json(question, page.records)}};
 }
 
+Json count_records(Job& job) {
+  RecordQuestion question = read_record_question(job.request);
+  if (!question.error.empty()) return job.bad_request(question.error);
+  question.search.only_counts = true;
+  if (!question.search.matches) question.query.key_decoding = question.query.value_decoding = Decoding::kNone;
+  const scan::ScanPage page = job.take(scan::scan_page(job, question, scan::ScanUse::kTransfer));
+  return {{"kind", "BarnabasRecordCount"},
+          {"topic_name", question.query.topic},
+          {"records_count", page.matches_count},
+          {"cursor", text_or_null(page.cursor)},
+          {"searched_offsets", page.searched_offsets},
+          {"total_offsets", page.total_offsets},
+          {"decoding_error", text_or_null(page.decoding_error)}};
+}
+
 }  // namespace
 
 Rows record_rows() {
@@ -95,6 +110,7 @@ Rows record_rows() {
             "End before these offsets, one for each partition read. With 'tail', pages backwards."},
            {"limit", "integer", "The maximum number of records: 100 by default, at most 10000."},
            kWithAborted,
+           kDecodeForFilters,
            kKeyFormat,
            kValueFormat,
            kFieldList},
@@ -109,6 +125,10 @@ Rows record_rows() {
                {"limit", "integer", "Answer after so many matches: 100 by default, at most 10000."},
                kWithAborted,
                kFieldList}),
+          {.timeout = kRecordsTimeout}),
+      Row("GET", "/barnabas/v1/topics/{topic_name}/records/count", "countRecords",
+          "Counts the records of a search in a part of the topic. The cursor continues.", kReadTopic,
+          count_records, "RecordCountData", "", scan::scan_parameters({kWithAborted}),
           {.timeout = kRecordsTimeout}),
   };
 }

@@ -58,6 +58,8 @@ class LiveTail : public std::enable_shared_from_this<LiveTail> {
   }
 
   BodyPart part_of(Page page) {
+    if (page)
+      std::erase_if(page->records, [this](const Record& one) { return !question_.search.has_in_span(one); });
     if (page && question_.search.matches) {
       std::erase_if(page->records, std::not_fn(std::cref(question_.search.matches)));
       const auto filter_error = take_filter_error(question_, *page);
@@ -148,7 +150,10 @@ Rows tail_rows() {
           kReadTopic, follow_records, "RecordEventData", "",
           {{"partition", "integer", "The partition; all by default."},
            {"offsets", "string", "Start at these offsets of partitions 0, 1, ..., separated by commas."},
-           {"time", "string", "Start each partition at the first record that is not older."},
+           {"time", "string",
+            "Only records that are not older. Without 'tail', it starts at the first of them."},
+           kEndTime,
+           kFirstOffset,
            {"tail", "integer", "Start this many records before the end; 0 by default."},
            kFilterText,
            kFilterParts,
@@ -156,6 +161,7 @@ Rows tail_rows() {
            kFilterCondition,
            kAllowIncomplete,
            kWithAborted,
+           kDecodeForFilters,
            kKeyFormat,
            kValueFormat,
            kFieldList},

@@ -118,6 +118,7 @@ Json create_topic(Job& job) {
 }
 
 Json delete_topic(Job& job) {
+  operations::require_topic_id(job);
   job.call(cluster::delete_topic, job.parameter("topic_name"));
   return {};
 }
@@ -149,7 +150,7 @@ Rows topic_rows() {
           "TopicData", "UpdatePartitionCountRequestData"),
       Row("DELETE", "/v3/clusters/{cluster_id}/topics/{topic_name}", "deleteTopic",
           "Deletes the topic and its records.", Right{Operation::kDelete, ResourceType::kTopic, true},
-          delete_topic, ""),
+          delete_topic, "", "", {operations::kTopicId}),
   };
 }
 

@@ -4,6 +4,7 @@
 #include <compare>
 #include <cstring>
 
+#include "common/strings/iso_time.h"
 #include "serde/json_schema/numbers.h"
 #include "services/admin/scan/fields.h"
 #include "services/admin/time_text.h"
@@ -24,6 +25,12 @@ std::optional<ExactNumber> exact_number(const Json& value) {
   if (text->size() > kMaxDigits || text->find_first_not_of("0123456789+-.eE") != std::string::npos) return {};
   const auto parsed = json::parse(*text);
   return parsed ? ExactNumber::of(&*parsed) : std::nullopt;
+}
+
+// Also takes a date alone, and a time without a zone. Both are in UTC.
+std::optional<std::int64_t> compared_time(std::string_view text) {
+  const auto time = parse_iso_time(text);
+  return time && time->day ? time->epoch_ms() : parse_time(text);
 }
 
 // The right side of a comparison.
@@ -113,7 +120,7 @@ class ConditionParser {
       if (!syntax_.take(sign)) continue;
       Json value = syntax_.literal();
       if (path.root == FieldPath::Root::kTimestamp && value.is_string()) {
-        value = integer_or_null(parse_time(value.get<std::string>()));
+        value = integer_or_null(compared_time(value.get<std::string>()));
         if (value.is_null())
           syntax_.expect("a time such as \"2026-01-31T12:00:00Z\" for $timestamp, which ends");
       }

@@ -29,6 +29,15 @@ ImportedSchemas::ImportedSchemas(Job& job, std::string_view earlier, std::set<st
   }
 }
 
+void ImportedSchemas::add_bundles(const Json& line) {
+  for (const char* name : {"key_schema", "value_schema"}) {
+    const Json* const mark = json::member(line, name);
+    const std::string* const digest = mark != nullptr ? json::text_member(*mark, "digest") : nullptr;
+    if (const Json* bundle = digest != nullptr ? JsonFields(*mark).array("bundle") : nullptr)
+      bundles_[*digest] = bundle;
+  }
+}
+
 void ImportedSchemas::add(const Json& line, NewRecord& record) {
   for (const bool is_key : {true, false}) {
     const auto& bytes = is_key ? record.key : record.value;
@@ -42,7 +51,7 @@ void ImportedSchemas::add(const Json& line, NewRecord& record) {
     if (!named.digest.empty() && !is_bundle_digest(named.digest))
       fields.fail("'digest' must have 16 hexadecimal digits.");
     if (const Json* origin = fields.object("origin")) named.origin = to_text(*origin);
-    if (const Json* bundle = fields.array("bundle")) bundles_[named.digest] = bundle;
+    (void)fields.array("bundle");  // only its type is checked here
     named.is_guessed = fields.boolean("is_guessed").value_or(false);
     const bool is_absent = fields.boolean("is_absent").value_or(false);
     if (!fields.error().empty()) job_.bad_request(concat(name, ": ", fields.error()));

@@ -14,6 +14,8 @@ class ImportedSchemas {
   // object.
   ImportedSchemas(Job& job, std::string_view earlier, std::set<std::string>& warnings);
 
+  // Call it also for lines that are left out, since later ones may need their schemas.
+  void add_bundles(const Json& line);
   // Reads the marks of ExportedSchemas. The line and its record outlive the object.
   void add(const Json& line, NewRecord& record);
   // Checks all ids. Then registers the missing schemas, unless it is a dry run, and changes the ids in the

@@ -139,6 +139,30 @@ std::string with_valid_kcat_lines(std::string_view text) {
   return valid;
 }
 
+std::vector<std::int64_t> line_breaks_before_values(const std::string& body) {
+  std::vector<std::int64_t> all;
+  std::int64_t breaks = 0, depth = 0;  // of objects, and of arrays within them
+  bool is_in_string = false, is_escaped = false, is_in_value = false, is_in_list = false;
+  for (const char byte : text_of_file(std::string(body)).value_or("")) {
+    if (byte == '\n') ++breaks;
+    if (is_in_string) {
+      is_in_string = is_escaped || byte != '"';
+      is_escaped = !is_escaped && byte == '\\';
+    } else if (depth == 0 && byte == (is_in_list ? ']' : '[')) {
+      is_in_list = !is_in_list;
+      is_in_value = false;
+    } else if (depth == 0 && (byte == ',' || static_cast<unsigned char>(byte) <= ' ')) {
+      is_in_value = false;
+    } else {
+      if (!std::exchange(is_in_value, true)) all.push_back(breaks);
+      is_in_string = byte == '"';
+      if (byte == '{' || byte == '[') ++depth;
+      if ((byte == '}' || byte == ']') && --depth == 0) is_in_value = false;
+    }
+  }
+  return all;
+}
+
 Result<NewRecord, std::string> record_of_line(const Json& line) {
   JsonFields fields(line);
   NewRecord record;
@@ -148,7 +172,9 @@ Result<NewRecord, std::string> record_of_line(const Json& line) {
     record.timestamp_ms = parse_time(*time);
     if (!record.timestamp_ms) fields.fail("'timestamp' must be an ISO 8601 time or milliseconds since 1970.");
   }
-  (void)fields.boolean("is_aborted");  // only its type is checked here
+  // Only their types are checked here.
+  (void)fields.boolean("is_aborted");
+  (void)fields.integer(kPartitionsCount, 1, INT32_MAX);
   record.key = bytes_in(fields, "key");
   record.value = bytes_in(fields, given_name(fields, "value", "payload"));
   if (fields.any("payload") != nullptr && fields.any("value_format") != nullptr)

@@ -55,11 +55,13 @@ std::vector<QueryParameter> scan_parameters(std::initializer_list<QueryParameter
       kFilterIgnoresCase,
       kFilterCondition,
       {"partition", "integer", "The partition; all by default."},
+      kFirstOffset,
       {"time", "string", "Only records with this timestamp or a later one."},
-      {"end_time", "string", "Only records with an earlier timestamp."},
+      kEndTime,
       {"cursor", "string", "Continue here; from the previous response."},
       {"scan_bytes", "integer", "End a page after so many bytes: 16 MiB by default, at most 256 MiB."},
       kAllowIncomplete,
+      kDecodeForFilters,
       kKeyFormat,
       kValueFormat};
   all.insert(all.end(), more);
@@ -113,7 +115,8 @@ std::int64_t hidden_offsets(Job& job, const RecordQuestion& question) {
   for (Requester patience = job.requester.within(kTransactionPatience);;) {
     std::int64_t count = 0;
     for (const auto& [partition, stable] : offsets_at(OffsetSearch::kLatest, Isolation::kCommitted))
-      count += std::max<std::int64_t>(ends[partition] - std::max(stable, starts[partition]), 0);
+      count += std::max<std::int64_t>(
+          ends[partition] - std::max({stable, starts[partition], question.search.first_offset}), 0);
     if (count == 0 || question.allows_incomplete) return count;
     if (patience.pause()) continue;
     job.refuse(concat("Open transactions hide the last ", count, count == 1 ? " offset" : " offsets",
@@ -130,7 +133,9 @@ Outcome<ScanPage> scan_page(Job& job, const RecordQuestion& question, ScanUse us
   if (!page) return unexpected(std::move(page.error()));
   auto filter_error = take_filter_error(question, *page);
   if (!filter_error) return unexpected(std::move(filter_error.error()));
-  ScanPage scanned{.records = std::move(page->records), .decoding_error = std::move(*filter_error)};
+  ScanPage scanned{.records = std::move(page->records),
+                   .matches_count = page->matches_count,
+                   .decoding_error = std::move(*filter_error)};
   if (question.search.order != Order::kPartition)
     note_merged(question.search, *page, scanned);
   else

@@ -13,6 +13,7 @@ bool move_to_cursor(RecordQuestion& question, std::string_view cursor);
 
 struct ScanPage {
   std::vector<Record> records = {};
+  std::int64_t matches_count = 0;          // of a search that only counts
   std::optional<std::string> cursor = {};  // none: the scan is complete
   std::string first_cursor = {};           // by partition: repeats the scan from this page on
   // They include transaction markers and records that compaction has removed.

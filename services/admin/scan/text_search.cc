@@ -128,10 +128,14 @@ bool TextSearch::matches(const Record& record) const {
   const auto in_bytes = [this](const std::optional<Buffer>& content) {
     return content && is_in(as_text(*content));
   };
+  const auto in_stored = [this](const std::optional<UsedSchema>& used) {
+    return used && !bytes_.empty() && has_bytes(as_text(used->stored), bytes_);
+  };
   const auto in_header = [&](const RecordHeader& header) {
     return is_in(header.first) || in_bytes(header.second);
   };
-  return (query_.in_key && in_bytes(record.key)) || (query_.in_value && in_bytes(record.value)) ||
+  return (query_.in_key && (in_bytes(record.key) || in_stored(record.key_schema))) ||
+         (query_.in_value && (in_bytes(record.value) || in_stored(record.value_schema))) ||
          (query_.in_headers && std::ranges::any_of(record.headers, in_header));
 }
 

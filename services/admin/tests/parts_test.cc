@@ -3,6 +3,7 @@
 
 #include <latch>
 
+#include "services/admin/cluster/write_id.h"
 #include "services/admin/list.h"
 #include "services/admin/time_text.h"
 #include "services/admin/workers.h"
@@ -19,6 +20,14 @@ TEST(Times, AreParsedAndFormatted) {
   for (const char* bad : {"", "2023-02-29T00:00:00Z", "2024-02-29", "2024-02-29T00:00:00",
                           "2024-02-29T24:00:00Z", "2024-02-29T00:00:00Zx", "2024-02-29T00:00:00+1:00"})
     EXPECT_EQ(parse_time(bad), std::nullopt) << bad;
+}
+
+TEST(WriteIds, AreParsedAsTheyWereWritten) {
+  using cluster::WriteId;
+  for (const WriteId& id : {WriteId{}, WriteId{{7, 2}, 9, UINT64_MAX, {1, 3}, {{0, {5, 4}}, {2, {0, 0}}}}})
+    EXPECT_EQ(WriteId::parse(id.to_string()), id);
+  for (const char* bad : {"", "1_2_3", "1_2_3_x", "1_2_-3_4", "1_40000_3_4", "1_2_3_4.0_1", "1_2_3_4.0_1_2"})
+    EXPECT_FALSE(WriteId::parse(bad)) << bad;
 }
 
 TEST(JsonText, ChecksUtf8AndNestingDepth) {

@@ -113,6 +113,7 @@ TEST(CatchUpTimes, FollowTheFallSinceThePeak) {
   EXPECT_EQ(estimate(5, {3, 4, 5}), std::nullopt);
   EXPECT_EQ(estimate(5, {9, std::nullopt}), std::nullopt);
   EXPECT_EQ(estimate(5, {9, 5, 5, 5, 5, 5, 5, 5}), std::nullopt) << "the fall is too old";
+  EXPECT_EQ(estimate(5, {9, 7, 5, 5, 5, 5}), std::nullopt) << "the consumer has stopped";
 }
 
 }  // namespace

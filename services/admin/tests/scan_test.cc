@@ -215,6 +215,12 @@ TEST(RecordLines, OfKcatKeepTheirBinaryData) {
     EXPECT_FALSE(record_of_line(parse_json(line).value())) << line;
 }
 
+TEST(RecordLines, HaveTheNumbersOfTheirFile) {
+  using Breaks = std::vector<std::int64_t>;
+  EXPECT_EQ(line_breaks_before_values("{}\r\n\n{\"a\":\n[\"\\\"}\"]}{}\n7"), (Breaks{0, 2, 3, 4}));
+  EXPECT_EQ(line_breaks_before_values("[\n{\"h\":[{},{}]},\n\n{}\n]\n{}"), (Breaks{1, 3, 5}));
+}
+
 TEST(RecordLines, TakeJsonValuesAndRefuseWrongFormats) {
   const auto read = [](std::string_view line) { return record_of_line(parse_json(line).value()); };
   EXPECT_EQ(read(R"({"value":{"a":1.50}})")->value, buffer_of(R"({"a":1.50})"));

@@ -15,8 +15,7 @@ constexpr std::int64_t kSearchedPartitionBytes = 64 << 10;
 // `budget`.
 bool sift(const RecordQuery& query, Record& record, std::int64_t least_bytes, std::int64_t& budget) {
   const RecordSearch& search = *query.search;
-  const bool is_in_span = record.timestamp_ms >= search.time_ms.value_or(INT64_MIN) &&
-                          (!search.end_time_ms || record.timestamp_ms < *search.end_time_ms);
+  const bool is_in_span = search.has_in_span(record);
   if (is_in_span && query.decode && !query.decode(record)) budget = 0;
   budget -= std::max(least_bytes, content_bytes(record));
   if (!is_in_span || (search.matches && !search.matches(record))) return false;
@@ -38,7 +37,11 @@ Outcome<RecordPage> search_by_partition(std::span<const ReadablePartition> logs,
       const auto reached = walk_committed(*one.log, next, end, unread, [&](const CommittedRecord& seen) {
         Record record = copy_of(seen);
         record.partition = one.partition;
-        if (sift(query, record, static_cast<std::int64_t>(seen.content.size_in_bytes), undecoded)) {
+        const bool matches =
+            sift(query, record, static_cast<std::int64_t>(seen.content.size_in_bytes), undecoded);
+        if (matches && search.only_counts) {
+          ++page.matches_count;
+        } else if (matches) {
           room -= content_bytes(record);
           page.records.push_back(std::move(record));
         }

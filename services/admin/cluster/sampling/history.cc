@@ -4,6 +4,8 @@
 #include <numeric>
 #include <set>
 
+#include "common/strings/text.h"
+
 namespace barnabas::services::cluster {
 namespace {
 
@@ -42,6 +44,10 @@ std::vector<const GroupMember*> members_beyond(const GroupState& group, const Gr
 
 }  // namespace
 
+std::size_t lag_key(std::string_view group, const TopicPartition& partition) {
+  return std::hash<std::string>()(concat(partition, ' ', group));
+}
+
 History::Figure::Figure(const Counts& counts, std::int64_t span_ms) : sum_(0), span_ms_(span_ms) {
   for (const auto& [name, count] : counts) {
     sum_ = sum_ && count ? std::optional(*sum_ + *count) : std::nullopt;
@@ -75,7 +81,13 @@ void History::add(Sample sample) {
     trends_.progress = std::make_shared<const Progress>(
         follow_progress(*trends_.progress, *sample.groups, *sample.ranges, sample.time_ms));
   if (sample.groups) add_groups(std::move(*sample.groups), point);
-  if (sample.lags) point.lag = Figure(Counts(sample.lags->begin(), sample.lags->end()), 0);
+  if (sample.lags) {
+    point.lag = Figure(Counts(sample.lags->of_groups.begin(), sample.lags->of_groups.end()), 0);
+    if (partition_lags_.size() == kPartitionSamples) partition_lags_.pop_front();
+    partition_lags_.emplace_back(sample.time_ms, std::move(sample.lags->of_partitions));
+  } else {
+    partition_lags_.clear();
+  }
   std::erase_if(trends_.disks, [&](const auto& entry) { return !sample.disks.contains(entry.first); });
   for (const auto& [name, use] : sample.disks) {
     auto& uses = trends_.disks[name];
@@ -149,6 +161,16 @@ std::vector<HistoryPoint> History::points(const std::optional<std::string>& topi
     all.push_back({point.time_ms, group ? std::nullopt : point.written.rate(topic),
                    topic ? std::nullopt : point.read.rate(group),
                    topic ? std::nullopt : point.lag.count(group)});
+  }
+  return all;
+}
+
+std::vector<HistoryPoint> History::lag_points(std::string_view group, const TopicPartition& partition) const {
+  const std::size_t key = lag_key(group, partition);
+  std::vector<HistoryPoint> all;
+  for (const auto& [time_ms, lags] : partition_lags_) {
+    const auto found = std::ranges::lower_bound(lags, key, {}, &PartitionLags::value_type::first);
+    all.push_back({time_ms, {}, {}, found != lags.end() && found->first == key ? found->second : 0});
   }
   return all;
 }

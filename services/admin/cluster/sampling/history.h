@@ -28,7 +28,14 @@ struct DiskUse {
 };
 using DiskName = std::pair<std::int32_t, std::string>;  // broker and path
 
-using GroupLags = std::map<std::string, std::optional<std::int64_t>>;  // by group id; none: unknown
+// Takes less memory than the names.
+std::size_t lag_key(std::string_view group, const TopicPartition& partition);
+using PartitionLags = std::vector<std::pair<std::size_t, std::int64_t>>;  // above 0, sorted by lag_key()
+
+struct SampledLags {
+  std::map<std::string, std::optional<std::int64_t>> of_groups = {};  // none: unknown
+  PartitionLags of_partitions = {};
+};
 
 // The parts that could not be read are missing.
 struct Sample {
@@ -37,7 +44,7 @@ struct Sample {
   std::optional<GroupStates> groups = {};
   std::map<DiskName, DiskUse> disks = {};
   std::optional<ReadableRanges> ranges = {};  // of the partitions in `groups`
-  std::optional<GroupLags> lags = {};
+  std::optional<SampledLags> lags = {};
 };
 
 // None: unknown.
@@ -72,12 +79,15 @@ class History {
   static constexpr std::size_t kMaxPoints = 360;
   // Each point has figures for this many topics and groups: those with the largest.
   static constexpr std::size_t kMaxNames = 100;
+  static constexpr std::size_t kPartitionSamples = 7;
 
   void add(Sample sample);
 
   // Of the cluster, of one topic (written) or of one group (read, lag). The oldest first.
   std::vector<HistoryPoint> points(const std::optional<std::string>& topic,
                                    const std::optional<std::string>& group) const;
+  // The last few lags of a group in one partition.
+  std::vector<HistoryPoint> lag_points(std::string_view group, const TopicPartition& partition) const;
   const Trends& trends() const { return trends_; }
   const GroupStates& groups() const { return groups_; }  // the last known
 
@@ -107,6 +117,7 @@ class History {
   void follow_members(const GroupStates& groups, std::int64_t time_ms);
 
   std::deque<Point> points_;
+  std::deque<std::pair<std::int64_t, PartitionLags>> partition_lags_;  // by time
   Trends trends_;
   std::map<std::string, TopicEnds> topics_;
   GroupStates groups_;

@@ -60,6 +60,12 @@ std::vector<HistoryPoint> Watch::points(const std::optional<std::string>& topic,
   return history_.points(topic, group);
 }
 
+std::vector<HistoryPoint> Watch::lag_points(std::string_view group, const TopicPartition& partition) {
+  look();
+  const MutexLock lock(mutex_);
+  return history_.lag_points(group, partition);
+}
+
 Trends Watch::trends() {
   look();
   const MutexLock lock(mutex_);

@@ -19,9 +19,10 @@ class Watch : public std::enable_shared_from_this<Watch> {
   // Also samples without a look, in a node only while that finds its cluster small.
   void begin();
 
-  // These two are looks. See History.
+  // These three are looks. See History.
   std::vector<HistoryPoint> points(const std::optional<std::string>& topic,
                                    const std::optional<std::string>& group);
+  std::vector<HistoryPoint> lag_points(std::string_view group, const TopicPartition& partition);
   Trends trends();
 
   std::chrono::milliseconds interval() const { return parts_.history_interval; }

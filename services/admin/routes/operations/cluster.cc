@@ -13,7 +13,8 @@ namespace barnabas::services::operations {
 namespace {
 
 Json quorum_members(std::vector<protocol::DescribeQuorumResponse::ReplicaState> members,
-                    std::int64_t leader_end) {
+                    std::int64_t leader_end, std::int64_t leader_ms) {
+  constexpr std::int64_t kSilenceMs = 5000;  // a node fetches at least every half second
   std::ranges::sort(members, {}, &protocol::DescribeQuorumResponse::ReplicaState::replica_id);
   Json list = Json::array();
   for (const auto& member : members) {
@@ -23,6 +24,7 @@ Json quorum_members(std::vector<protocol::DescribeQuorumResponse::ReplicaState> 
                     {"directory_id", directory == Uuid() ? Json() : Json(directory.to_string())},
                     {"log_end_offset", known_number(end)},
                     {"lag", end < 0 ? Json() : known_number(leader_end - end)},
+                    {"is_silent", leader_ms - member.last_fetch_timestamp > kSilenceMs},
                     {"last_fetch_at", known_time(member.last_fetch_timestamp)},
                     {"last_caught_up_at", known_time(member.last_caught_up_timestamp)}});
   }
@@ -33,14 +35,17 @@ Json get_quorum(Job& job) {
   job.require_controller();
   if (job.failed()) return {};
   const auto quorum = job.take(cluster::quorum_of(job.requester.call(client::describe_quorum())));
-  std::int64_t leader_end = -1;
-  for (const auto& voter : quorum.current_voters)
-    if (voter.replica_id == quorum.leader_id) leader_end = voter.log_end_offset;
+  std::int64_t leader_end = -1, leader_ms = -1;
+  for (const auto& voter : quorum.current_voters) {
+    if (voter.replica_id != quorum.leader_id) continue;
+    leader_end = voter.log_end_offset;
+    leader_ms = voter.last_fetch_timestamp;
+  }
   return {{"leader_id", quorum.leader_id},
           {"leader_epoch", quorum.leader_epoch},
           {"high_watermark", known_number(quorum.high_watermark)},
-          {"voters", quorum_members(quorum.current_voters, leader_end)},
-          {"observers", quorum_members(quorum.observers, leader_end)}};
+          {"voters", quorum_members(quorum.current_voters, leader_end, leader_ms)},
+          {"observers", quorum_members(quorum.observers, leader_end, leader_ms)}};
 }
 
 // Sorted by id. Brokers before Kafka 4.0 fail with kUnsupported (KIP-1073).

@@ -1,6 +1,10 @@
 // The state of the nodes, and the changes that the controller plans.
 #include "client/admin/nodes.h"
 
+#include "common/contains.h"
+#include "common/hashing/xxhash.h"
+#include "common/strings/joined.h"
+#include "services/admin/cluster/topics.h"
 #include "services/admin/row.h"
 
 namespace barnabas::services::operations {
@@ -8,9 +12,32 @@ namespace {
 
 using client::NodeChange;
 
+std::string id_of_text(const std::string& text) {
+  return concat(xxh3_64(as_bytes(text)));
+}
+
+// Without the bytes, which every write changes.
+std::string plan_id_of(const client::MovePlan& plan) {
+  std::string text = concat(plan.move_count, joined(plan.notes));
+  for (const auto& one : plan.moves)
+    text += concat(';', one.topic, ' ', one.partition, ' ', joined(one.old_replicas), ' ',
+                   joined(one.new_replicas));
+  return id_of_text(text);
+}
+
+std::string changes_id_of(const client::NodeReport& report) {
+  std::string text = concat(report.cancel_count);
+  for (const auto& one : report.changes)
+    text += concat(';', one.change, ' ', one.node_id, ' ', one.topic, ' ', one.replication_factor);
+  return id_of_text(text);
+}
+
 Json show_node_report(Job& job) {
   job.require_controller();
-  return client::node_report_json(job.ask(client::describe_nodes()));
+  const client::NodeReport report = job.ask(client::describe_nodes());
+  Json json = client::node_report_json(report);
+  json["changes_id"] = changes_id_of(report);
+  return json;
 }
 
 Json show_node_status(Job& job) {
@@ -20,12 +47,40 @@ Json show_node_status(Job& job) {
                                            &client::NodeReport::NodeStatus::node_id, "Node"));
 }
 
+// A rebalance ends with their election.
+bool has_unpreferred_leaders(Job& job) {
+  for (const Topic& topic :
+       job.call(cluster::describe_topics, std::nullopt, cluster::Reassignments::kOmitted))
+    for (const Partition& one : topic.partitions)
+      if (!one.replicas.empty() && one.leader != one.replicas.front() &&
+          contains(one.isr, one.replicas.front()))
+        return true;
+  return false;
+}
+
 Json send_node_change(Job& job, NodeChange change) {
-  change.is_dry_run = job.is_dry_run();
+  using enum NodeChange::Kind;
+  const bool is_dry_run = job.is_dry_run();
   change.throttle = job.body.integer("throttle", 0, NodeChange::kMaxThrottle).value_or(-1);
   job.require_controller();
+  change.is_dry_run = true;
+  if (const auto previewed = job.body.text("plan_id");
+      previewed && previewed != plan_id_of(job.ask(client::change_nodes(change))))
+    job.conflict("The cluster has changed since the preview, and so has the plan.");
+  const bool elects = change.kind == kRebalance && has_unpreferred_leaders(job);
   job.begin_change();
-  return client::move_plan_json(job.ask(client::change_nodes(change)));
+  change.is_dry_run = is_dry_run;
+  const client::MovePlan plan = job.ask(client::change_nodes(change));
+  Json json = client::move_plan_json(plan);
+  json["plan_id"] = plan_id_of(plan);
+  json["changes_nothing"] =
+      plan.move_count == 0 && !elects && (change.kind == kRebalance || change.kind == kSetReplicas);
+  Json& warnings = json["warnings"] = Json::array();
+  if (change.kind == kRemove && job.service.node != nullptr && job.service.node->id() == change.node)
+    warnings.push_back(
+        concat("Node ", change.node,
+               " serves this console, which ends with it. Follow the removal at another node."));
+  return json;
 }
 
 Json rebalance_nodes(Job& job) {
@@ -45,6 +100,10 @@ Json set_topic_replicas(Job& job) {
 }
 
 Json cancel_node_changes(Job& job) {
+  job.require_controller();
+  if (const auto shown = job.body.text("changes_id");
+      shown && shown != changes_id_of(job.ask(client::describe_nodes())))
+    job.conflict("The running changes are no longer those that were shown.");
   return send_node_change(job, {.kind = NodeChange::Kind::kCancel});
 }
 

@@ -53,11 +53,11 @@ void require_no_members(Job& job, const FoundGroup& group) {
   if (group.has_members) job.refuse(concat("Group ", group.id, " has members. Stop them first."));
 }
 
-// The partitions of the body or, without any, those for which the group has offsets.
+// The partitions of the body or, without any, all those of the topics in which the group has offsets.
 Partitions chosen_partitions(Job& job, const FoundGroup& group, Selection selection) {
   if (selection.empty()) {
     if (!group.exists) job.fail(cluster::no_such_group(group.id).error());
-    for (const auto& [name, offset] : group.offsets) selection[name.topic].insert(name.partition);
+    for (const auto& [name, offset] : group.offsets) selection.try_emplace(name.topic);
   }
   for (const auto& [topic, numbers] : selection) job.require(Operation::kRead, ResourceType::kTopic, topic);
   return selection.empty() ? Partitions() : find_partitions(job, selection);
@@ -74,18 +74,44 @@ Json offset_changes(const FoundGroup& group, const Offsets& changes, bool is_dry
   return {{"group_id", group.id}, {"dry_run", is_dry_run}, {"data", std::move(list)}};
 }
 
+// -1: no offset.
+struct PreviewedChange {
+  std::int64_t previous = -1, offset = -1;
+};
+
 // Exactly one member is set.
 struct ResetTarget {
   std::optional<std::int64_t> offset, time_ms, shift;
+  std::map<TopicPartition, PreviewedChange> previewed = {};
 };
+
+std::map<TopicPartition, PreviewedChange> previewed_changes(Job& job, const Json& list) {
+  std::map<TopicPartition, PreviewedChange> all;
+  if (list.empty() || job.body.any("topics") != nullptr)
+    job.refuse("'as_previewed' must have the data of a dry run, and cannot be combined with 'topics'.");
+  for (const Json& item : list) {
+    JsonFields fields(item);
+    const std::string topic = fields.required_text("topic_name");
+    const auto partition = fields.integer("partition_id", 0, INT32_MAX);
+    if (!partition) fields.fail("'partition_id' is missing.");
+    all[{topic, static_cast<std::int32_t>(partition.value_or(0))}] = {
+        fields.integer("previous_offset", 0, INT64_MAX).value_or(-1),
+        fields.integer("offset", 0, INT64_MAX).value_or(-1)};
+    if (!fields.error().empty()) job.refuse(concat("'as_previewed': ", fields.error()));
+  }
+  return all;
+}
 
 ResetTarget reset_target(Job& job) {
   constexpr std::int64_t kMaxShift = INT64_MAX / 2;
   ResetTarget target{job.body.integer("to_offset", 0, INT64_MAX), std::nullopt,
                      job.body.integer("shift_by", -kMaxShift, kMaxShift)};
   const auto end = job.body.text("to"), time = job.body.scalar("to_time");
-  if (target.offset.has_value() + target.shift.has_value() + end.has_value() + time.has_value() != 1)
-    job.refuse("Exactly one of 'to', 'to_offset', 'to_time' and 'shift_by' is needed.");
+  if (const Json* list = job.body.array("as_previewed")) target.previewed = previewed_changes(job, *list);
+  if (target.offset.has_value() + target.shift.has_value() + end.has_value() + time.has_value() +
+          !target.previewed.empty() !=
+      1)
+    job.refuse("Exactly one of 'to', 'to_offset', 'to_time', 'shift_by' and 'as_previewed' is needed.");
   if (end) {
     const std::string name = lower_case(*end);
     if (name != "earliest" && name != "latest") job.refuse("'to' must be EARLIEST or LATEST.");
@@ -99,7 +125,17 @@ ResetTarget reset_target(Job& job) {
   return target;
 }
 
-// Each offset is between the start and the end of its log.
+// A repetition finds the previewed offset, and so has no second effect.
+std::int64_t confirmed_offset(Job& job, const TopicPartition& name, const PreviewedChange& change,
+                              std::int64_t current, OffsetRange log) {
+  if (current != change.previous && current != change.offset)
+    job.conflict(concat("The group's offset in partition ", name, " has changed since the preview."));
+  if (change.offset >= 0 && (change.offset < log.earliest_offset || change.offset > log.latest_offset))
+    job.conflict(concat("Partition ", name, " no longer has the offset ", change.offset, "."));
+  return change.offset;
+}
+
+// Each offset is between the start and the end of its log, or -1 if there is none to shift.
 Offsets new_offsets(Job& job, const FoundGroup& group, const cluster::Leaders& leaders,
                     const ResetTarget& target) {
   const auto search = [&](std::int64_t time_ms) {
@@ -115,17 +151,24 @@ Offsets new_offsets(Job& job, const FoundGroup& group, const cluster::Leaders& l
       break;
     }
     std::int64_t wanted = of_time.contains(name) ? of_time.at(name) : target.offset.value_or(INT64_MAX);
-    if (target.shift) {
-      const std::int64_t current = group.offsets.contains(name) ? group.offsets.at(name) : -1;
-      if (current < 0) job.refuse(concat("The group has no offset in partition ", name, " to shift."));
-      wanted = std::min(current, INT64_MAX / 2) + *target.shift;
-    }
-    offsets[name] = std::max(starts.at(name), std::min(wanted, ends.at(name)));
+    const std::int64_t current = group.offsets.contains(name) ? group.offsets.at(name) : -1;
+    if (target.shift) wanted = std::min(current, INT64_MAX / 2) + *target.shift;
+    if (target.shift && current < 0 && job.body.any("topics") != nullptr)
+      job.refuse(concat("The group has no offset in partition ", name, " to shift."));
+    if (!target.previewed.empty())
+      offsets[name] =
+          confirmed_offset(job, name, target.previewed.at(name), current, {starts.at(name), ends.at(name)});
+    else
+      offsets[name] =
+          target.shift && current < 0 ? -1 : std::max(starts.at(name), std::min(wanted, ends.at(name)));
   }
   return offsets;
 }
 
-void set_offsets(Job& job, const FoundGroup& group, const Offsets& offsets) {
+void set_offsets(Job& job, const FoundGroup& group, Offsets offsets) {
+  std::erase_if(offsets, [](const auto& one) { return one.second < 0; });
+  if (offsets.empty()) return;
+  job.begin_change();
   if (group.is_share()) return job.check(job.ask(client::alter_share_offsets(group.known(), offsets)));
   client::CommittedOffsets committed;
   for (const auto& [name, offset] : offsets) committed[name].offset = offset;
@@ -135,15 +178,14 @@ void set_offsets(Job& job, const FoundGroup& group, const Offsets& offsets) {
 Json reset_offsets(Job& job) {
   const bool is_dry_run = job.is_dry_run();
   const ResetTarget target = reset_target(job);
-  const Selection selection = selection_in_body(job);
+  Selection selection = selection_in_body(job);
+  for (const auto& [name, change] : target.previewed) selection[name.topic].insert(name.partition);
   const FoundGroup group = find_group(job);
   const Partitions partitions = chosen_partitions(job, group, selection);
+  if (partitions.empty()) job.refuse(concat("Group ", group.id, " has no offsets yet, so name a topic."));
   require_no_members(job, group);
   const Offsets offsets = new_offsets(job, group, find_leaders(job, partitions), target);
-  if (!is_dry_run && !offsets.empty()) {
-    job.begin_change();
-    set_offsets(job, group, offsets);
-  }
+  if (!is_dry_run) set_offsets(job, group, offsets);
   return offset_changes(group, offsets, is_dry_run);
 }
 

@@ -5,6 +5,7 @@
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
 #include "services/admin/routes/operations/selection.h"
+#include "services/admin/routes/record_question.h"
 #include "services/admin/row.h"
 
 namespace barnabas::services::operations {
@@ -70,9 +71,20 @@ Json empty_topic(Job& job) {
     before = parse_number<std::int64_t>(*text).value_or(-1);
     if (before < 0) job.refuse("'before' must be an offset.");
   }
+  std::optional<FromOffsets> ends;
+  if (const auto text = job.request.query_value("end_offsets")) {
+    ends = parse_offsets(*text);
+    if (!ends || before >= 0)
+      job.refuse("'end_offsets' must be offsets separated by commas, without 'before'.");
+  }
+  require_topic_id(job);
   std::map<std::int32_t, cluster::Offsets> wanted;  // by leader
-  for (const auto& [name, leader] : find_leaders(job, find_partitions(job, selection_in_path(job))))
-    wanted[leader][name] = before;
+  for (const auto& [name, leader] : find_leaders(job, find_partitions(job, selection_in_path(job)))) {
+    if (!ends)
+      wanted[leader][name] = before;
+    else if (name.partition < std::ssize(ends->offsets))
+      wanted[leader][name] = ends->offsets[static_cast<std::size_t>(name.partition)];
+  }
   job.begin_change();
   cluster::Offsets starts;
   const auto remove = [](const auto& own) { return client::delete_records(own.first, own.second); };
@@ -210,7 +222,10 @@ Rows partition_rows() {
           "Deletes the records of a topic.", Right{Operation::kDelete, ResourceType::kTopic}, empty_topic,
           "PartitionStartList", "",
           {{"partition", "integer", "Only in this partition.", false, true},
-           {"before", "integer", "Only the records before this offset."}}),
+           {"before", "integer", "Only the records before this offset."},
+           {"end_offsets", "string",
+            "Only those before these offsets of partitions 0, 1, ..., separated by commas."},
+           kTopicId}),
       Row("POST", "/barnabas/v1/clusters/{cluster_id}/leaders:elect", "electLeaders",
           "Elects leaders. Returns the partitions that have a new one.", Right{Operation::kAlter},
           elect_leaders, "PlacementList", "ElectLeadersRequest"),

@@ -72,6 +72,14 @@ Partitions find_partitions(Job& job, const Selection& selection, cluster::Reassi
   return job.failed() ? Partitions() : std::move(found);
 }
 
+void require_topic_id(Job& job) {
+  const auto shown = job.request.query_value(kTopicId.name);
+  if (!shown) return;
+  const std::string& name = job.parameter("topic_name");
+  if (*shown != job.call(cluster::topic, name, cluster::Reassignments::kOmitted).id.to_string())
+    job.conflict(concat("The topic ", name, " was deleted and created again meanwhile."));
+}
+
 cluster::Leaders find_leaders(Job& job, const Partitions& partitions) {
   cluster::Leaders leaders;
   for (const auto& [name, partition] : partitions) {

@@ -25,6 +25,9 @@ std::vector<Topic> visible_topics(Job& job, cluster::Reassignments reassignments
 // Fails if a selected topic or partition does not exist.
 Partitions find_partitions(Job& job, const Selection& selection,
                            cluster::Reassignments reassignments = cluster::Reassignments::kOmitted);
+inline constexpr QueryParameter kTopicId{
+    "topic_id", "string", "Refuses with 409 if the topic was created again, and so has another id."};
+void require_topic_id(Job& job);
 // Fails if a partition has no leader.
 cluster::Leaders find_leaders(Job& job, const Partitions& partitions);
 // The partitions of each broker, sorted.

@@ -2,14 +2,19 @@
 #include <algorithm>
 #include <cmath>
 
+#include "client/admin/spelling.h"
 #include "client/admin/users.h"
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
+#include "services/admin/routes/cautions.h"
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 
 namespace barnabas::services::operations {
 namespace {
+
+constexpr QueryParameter kOnlyNew{"only_new", "boolean",
+                                  "Whether one that exists gets 409, instead of being replaced."};
 
 // Values by name; null is nullopt.
 using Texts = std::map<std::string, std::optional<std::string>>;
@@ -60,12 +65,25 @@ Json list_quotas(Job& job) {
   return list;
 }
 
+// A misspelled quota can still be changed and removed.
+void check_new_quota(Job& job, const Texts& entity, const std::string& key) {
+  if (const QuotaValues before = all_quotas(job)[entity]; before.contains(key)) {
+    if (job.flag(kOnlyNew.name))
+      job.conflict(concat("This quota exists, with the value ", before.at(key), "."));
+    return;
+  }
+  for (const auto& [type, name] : entity)
+    if (std::string fault = name ? client::misspelling_in_quota(type, *name) : ""; !fault.empty())
+      job.refuse(std::move(fault));
+}
+
 Json alter_quota(Job& job) {
   const Texts entity = texts_in(job, "entity");
   client::QuotaChanges changes;
   for (const auto& [key, text] : texts_in(job, "values")) {
     const double value = parse_number<double>(text.value_or("0")).value_or(NAN);
     if (!std::isfinite(value)) job.refuse(concat("'", key, "' must be a number or null."));
+    if (text) check_new_quota(job, entity, key);
     changes.emplace_back(key, text ? std::optional(value) : std::nullopt);
   }
   job.begin_change();
@@ -135,6 +153,15 @@ Json set_password(Job& job) {
   const std::string password = job.body.required_text("password");
   if (password.empty()) job.refuse("'password' must not be empty.");
   const auto iterations = job.body.integer("iterations", security::kScramIterations, kMaxIterations);
+  const client::ScramUser before = find_user(job);
+  if (before.iterations.empty()) {
+    if (std::string fault = client::misspelling_in_user(before.name); !fault.empty())
+      job.refuse(std::move(fault));
+  } else if (job.flag(kOnlyNew.name)) {
+    job.conflict(concat("The user ", before.name, " exists."));
+  } else {
+    caution_about_user(job, before.name);
+  }
   alter_user(job, mechanisms_of(job, job.body.text("mechanism")), password,
              static_cast<std::int32_t>(iterations.value_or(security::kScramIterations)));
   return user_json(find_user(job));
@@ -145,6 +172,7 @@ Json delete_user(Job& job) {
   const client::ScramUser before = find_user(job);
   std::erase_if(hashes, [&](ScramHash hash) { return iterations_of(before, hash) == 0; });
   if (hashes.empty()) job.not_found(concat("User ", before.name, " has no such credential."));
+  caution_about_user(job, before.name);
   alter_user(job, hashes, std::nullopt, 0);
   return {};
 }
@@ -221,15 +249,15 @@ Rows setting_rows() {
           "QuotaList"),
       Row("PATCH", "/barnabas/v1/clusters/{cluster_id}/quotas", "alterQuota",
           "Sets and removes quotas of one entity.", Right{Operation::kAlterConfigs}, alter_quota, "Quota",
-          "AlterQuotaRequest"),
+          "AlterQuotaRequest", {kOnlyNew}),
       Row("GET", "/barnabas/v1/clusters/{cluster_id}/users", "listUsers", "The users with SCRAM credentials.",
           Right{Operation::kDescribe}, list_users, "UserList"),
       Row("PUT", "/barnabas/v1/clusters/{cluster_id}/users/{user_name}", "setPassword",
           "Creates a user, or changes the password.", Right{Operation::kAlter}, set_password, "User",
-          "SetPasswordRequest"),
+          "SetPasswordRequest", {kOnlyNew, kCautious}),
       Row("DELETE", "/barnabas/v1/clusters/{cluster_id}/users/{user_name}", "deleteUser",
           "Deletes the SCRAM credentials of a user.", Right{Operation::kAlter}, delete_user, "", "",
-          {{"mechanism", "string", "Only that of SCRAM-SHA-256 or of SCRAM-SHA-512."}}),
+          {{"mechanism", "string", "Only that of SCRAM-SHA-256 or of SCRAM-SHA-512."}, kCautious}),
       Row("GET", "/barnabas/v1/clusters/{cluster_id}/groups/{group_id}/configs", "listGroupConfigs",
           "The settings of a group, which need not exist.",
           Right{Operation::kDescribeConfigs, ResourceType::kGroup}, list_group_configs, "GroupConfigList"),

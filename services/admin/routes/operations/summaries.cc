@@ -5,12 +5,14 @@
 #include <cmath>
 
 #include "client/admin/replicas.h"
+#include "common/clock.h"
 #include "common/monitoring/metrics.h"
 #include "common/strings/text.h"
 #include "services/admin/cluster/backlogs.h"
 #include "services/admin/cluster/sampling/watch.h"
 #include "services/admin/list.h"
 #include "services/admin/routes/operations/selection.h"
+#include "services/admin/routes/operations/transactions.h"
 #include "services/admin/row.h"
 #include "services/admin/time_text.h"
 #include "services/metrics_response.h"
@@ -185,6 +187,7 @@ Json get_topic_summary(Job& job) {
   const PartitionDetails details = partition_details(job, topics);
   Json json =
       topic_summary(job, topics.front(), moves_for_summaries(job, topics), details, readers_of(job, topics));
+  json["topic_id"] = topics.front().id.to_string();
   Json& partitions = json["partitions"] = Json::array();
   for (const Partition& partition : topics.front().partitions) {
     const TopicPartition name{topics.front().name, partition.index};
@@ -216,9 +219,34 @@ Json group_summary(const GroupBacklog& group) {
   return json;
 }
 
+// That of the slowest partition. Records that have arrived since the last sample are no backlog.
 Count time_to_catch_up(const Job& job, const GroupBacklog& group) {
-  return cluster::catch_up_ms(cluster::sum_of_backlogs(group.partitions).lag,
-                              job.service.watch->points({}, group.info.group_id));
+  const auto& watch = job.service.watch;
+  Count longest = cluster::sum_of_backlogs(group.partitions).lag == 0 ? Count(0) : std::nullopt;
+  for (const Backlog& one : group.partitions) {
+    if (one.lag == 0) continue;
+    const Count own = cluster::catch_up_ms(one.lag, watch->lag_points(group.info.group_id, one.partition));
+    if (!own && !(one.age_ms && *one.age_ms < watch->interval().count())) return std::nullopt;
+    longest = std::max(longest, own);
+  }
+  return longest;
+}
+
+// The open transactions behind which the group's members wait if they read only committed records.
+Json awaited_transactions(const Job& job, const GroupBacklog& group) {
+  constexpr std::int64_t kUsualTransactionMs = 2000;
+  cluster::Leaders held;
+  for (const Backlog& one : group.partitions)
+    if (one.held_at) held[one.partition] = *one.held_at;
+  Json list = Json::array();
+  if (held.empty()) return list;
+  Requester brief = job.requester.within(kDetailTimeout);
+  Job look(job, brief);
+  for (const HeldPartition& one : held_partitions(look, std::move(held)))
+    if (!one.transaction ||
+        SystemClock().wall_ms() - one.transaction->state.transaction_start_time_ms >= kUsualTransactionMs)
+      list.push_back(held_partition_json(job, one));
+  return look.failed() ? Json() : list;
 }
 
 Json list_group_summaries(Job& job) {
@@ -239,7 +267,7 @@ Json get_lag_metrics(Job& job) {
       writer.gauge(concat("barnabas_consumergroup_", name), help, labels, static_cast<double>(*count) / unit);
   };
   for (const GroupBacklog& group : visible_backlogs(job, visible_groups(job), kMetricsTimeout)) {
-    gauge("catch_up_seconds", "Time until the lag is 0, at the rate of its recent fall.",
+    gauge("catch_up_seconds", "Time until the slowest partition has no lag, at the rate of its recent fall.",
           {{"consumergroup", group.info.group_id}}, time_to_catch_up(job, group), 1000);
     for (const auto& [topic, part] : by_topic(group)) {
       const cluster::BacklogSum sum = cluster::sum_of_backlogs(part);
@@ -287,6 +315,7 @@ Json get_group_summary(Job& job) {
   Json json = group_summary(group);
   json["catch_up_ms"] = integer_or_null(time_to_catch_up(job, group));
   json["assignor"] = group.info.assignor.empty() ? Json() : Json(group.info.assignor);
+  json["waits_for"] = awaited_transactions(job, group);
   json["members"] = std::move(members);
   json["offsets"] = std::move(offsets);
   json["rebalances_from"] = rebalances.knows_reasons(group.info) ? "COORDINATOR" : "SAMPLES";

@@ -9,6 +9,7 @@
 #include "services/admin/job.h"
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
+#include "services/admin/time_text.h"
 
 namespace barnabas::services::operations {
 namespace {
@@ -63,11 +64,27 @@ Json get_transaction(Job& job) {
   return transaction_json(job, find_transaction(job, job.request.parameter("transactional_id")));
 }
 
+// Older clients keep their epoch, so only the time of its start tells a transaction from the next one.
+void require_shown(Job& job, const Transaction& now) {
+  const auto producer = job.body.integer("producer_id", 0, INT64_MAX);
+  const auto epoch = job.body.integer("producer_epoch", 0, INT16_MAX);
+  const auto start = job.body.text("started_at");
+  const auto start_ms = start ? parse_time(*start) : std::nullopt;
+  if (start && !start_ms) job.refuse("'started_at' must be that of the transaction.");
+  const auto& state = now.state;
+  if ((producer || epoch || start) &&
+      (!now.is_open() || producer.value_or(state.producer_id) != state.producer_id ||
+       epoch.value_or(state.producer_epoch) != state.producer_epoch ||
+       start_ms.value_or(state.transaction_start_time_ms) != state.transaction_start_time_ms))
+    job.conflict("That transaction has ended.");
+}
+
 // InitProducerId makes the coordinator abort the open transaction and fence its producer.
 Json abort_transaction(Job& job) {
   const std::string id = job.body.required_text("transactional_id");
   job.require(Operation::kWrite, ResourceType::kTransactionalId, id);
   Transaction now = find_transaction(job, id);
+  require_shown(job, now);
   if (!now.is_open()) job.refuse(concat("Transactional id ", id, " has no open transaction."));
   const std::int64_t started_ms = now.state.transaction_start_time_ms;
   bool is_first = true;
@@ -131,6 +148,9 @@ Json end_hanging(Job& job) {
   job.require(Operation::kRead, ResourceType::kTopic, topic);
   const cluster::Leaders leaders = find_leaders(job, find_partitions(job, {{topic, {name.partition}}}));
   const ActiveProducer producer = active_producers(job, leaders)[{name, id}];
+  if (const auto shown = job.body.integer("transaction_start_offset", 0, INT64_MAX);
+      shown && shown != producer.current_txn_start_offset)
+    job.conflict("That transaction has ended.");
   if (producer.current_txn_start_offset < 0)
     job.not_found(concat("Producer ", id, " has no open transaction in partition ", name, "."));
   require_hanging(job, name, id);
@@ -147,7 +167,52 @@ Json end_hanging(Job& job) {
   return producer_list(active_producers(job, leaders));
 }
 
+Json list_held_partitions(Job& job) {
+  const std::vector<Topic> topics = visible_topics(job, cluster::Reassignments::kOmitted);
+  Json list = Json::array();
+  for (const HeldPartition& one : held_partitions(job, cluster::leaders_of(topics)))
+    if (job.rights.allows(Operation::kRead, ResourceType::kTopic, one.partition.topic, Audit::kAllowed))
+      list.push_back(held_partition_json(job, one));
+  return list;
+}
+
 }  // namespace
+
+// A transaction counts if the partition has it both before and after the coordinators are asked.
+std::vector<HeldPartition> held_partitions(Job& job, cluster::Leaders leaders) {
+  if (job.failed()) return {};
+  using cluster::OffsetSearch;
+  OffsetSearch of_all(job.requester, leaders, OffsetSearch::kLatest, cluster::Isolation::kUncommitted);
+  OffsetSearch of_stable(job.requester, leaders, OffsetSearch::kLatest, cluster::Isolation::kCommitted);
+  cluster::Offsets ends = job.take(of_all.get()), stable = job.take(of_stable.get());
+  std::erase_if(leaders, [&](const auto& entry) { return stable[entry.first] >= ends[entry.first]; });
+  if (leaders.empty()) return {};
+  const ActiveProducers before = active_producers(job, leaders);
+  const std::vector<Transaction> transactions = all_transactions(job, open_transactions());
+  std::vector<HeldPartition> all;
+  for (const auto& [key, producer] : active_producers(job, leaders)) {
+    const std::int64_t first = producer.current_txn_start_offset;
+    if (first < 0 || !before.contains(key) || before.at(key).current_txn_start_offset != first) continue;
+    HeldPartition& held = all.emplace_back(HeldPartition{key.first, producer, ends[key.first]});
+    for (const Transaction& one : transactions)
+      if (one.state.producer_id == producer.producer_id && one.partitions().contains(held.partition))
+        held.transaction = one;
+  }
+  return all;
+}
+
+Json held_partition_json(const Job& job, const HeldPartition& held) {
+  const auto& known = held.transaction;
+  Json json = partition_fields(held.partition);
+  json["producer_id"] = held.producer.producer_id;
+  json["transaction_start_offset"] = held.producer.current_txn_start_offset;
+  json["last_timestamp"] = known_time(held.producer.last_timestamp);
+  json["is_hanging"] = !known;
+  json["transactional_id"] = known && job.sees(ResourceType::kTransactionalId, known->state.transactional_id)
+                                 ? Json(known->state.transactional_id)
+                                 : Json();
+  return json;
+}
 
 client::TransactionFilter open_transactions() {
   return {.states = {"Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence"}};
@@ -203,6 +268,9 @@ Rows transaction_rows() {
       Row("GET", "/barnabas/v1/clusters/{cluster_id}/topics/{topic_name}/producers", "listProducers",
           "The idempotent and transactional producers of a topic.", kReadTopic, list_producers,
           "ProducerList", "", {{"partition", "integer", "Only those of this partition.", false, true}}),
+      Row("GET", "/barnabas/v1/clusters/{cluster_id}/held-partitions", "listHeldPartitions",
+          "The partitions with an open transaction, also those that no coordinator knows.", kRightForEach,
+          list_held_partitions, "HeldPartitionList"),
       Row("POST", "/barnabas/v1/clusters/{cluster_id}/transactions:abort-hanging", "abortHangingTransaction",
           "Aborts a transaction in one partition that no coordinator knows. Returns the partition's "
           "producers.",

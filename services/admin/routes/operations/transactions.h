@@ -23,4 +23,15 @@ using ActiveProducers = std::map<std::pair<TopicPartition, std::int64_t>, Active
 
 ActiveProducers active_producers(Job& job, const cluster::Leaders& leaders);
 
+// An open transaction in one partition.
+struct HeldPartition {
+  TopicPartition partition;
+  ActiveProducer producer;
+  std::int64_t end_offset = 0;
+  std::optional<Transaction> transaction = {};  // none: no coordinator knows it, so it never ends
+};
+// Those among these partitions, sorted.
+std::vector<HeldPartition> held_partitions(Job& job, cluster::Leaders leaders);
+Json held_partition_json(const Job& job, const HeldPartition& held);
+
 }  // namespace barnabas::services::operations

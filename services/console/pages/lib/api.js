@@ -1,15 +1,22 @@
 // Requests to the HTTP routes. Their paths are relative, so that a reverse proxy may add a prefix.
 import { parse, stringify } from "./json.js";
 import { authorization, signIn } from "./login.js";
+import { inPageWords } from "./options.js";
 
 export class ApiError extends Error {
   /**
    * @param {number} status 0 without a response.
    * @param {string} message
+   * @param {Partial<WriteFailure> & {error_code?: number}} fields Of the response.
    */
-  constructor(status, message) {
+  constructor(status, message, fields = {}) {
     super(message);
     this.status = status;
+    this.fields = fields;
+    /** The state is no longer the one that was shown. */
+    this.isOutdated = fields.error_code === 40901;
+    /** The route has a warning, and goes on without the parameter `cautious`. */
+    this.isRisky = fields.error_code === 40902;
   }
 }
 
@@ -70,6 +77,19 @@ export function queryOf(link) {
 /** @typedef {{query?: Query, body?: unknown, signal?: AbortSignal, headers?: Record<string, string>}} Options */
 
 /**
+ * For a request whose answer has not arrived. Every change that the console sends can be repeated safely.
+ * @param {string} method
+ * @param {Options} options
+ * @returns {never}
+ */
+function lose(method, { signal, query, body }) {
+  signal?.throwIfAborted();
+  const changes = method !== "GET" && !query?.dry_run && !Object(body).dry_run;
+  const doubt = " The change may have been made. Trying again does not make it twice.";
+  throw new ApiError(0, `The endpoint does not respond.${changes ? doubt : ""}`);
+}
+
+/**
  * Returns a response with a status of success. Asks for a login if the endpoint needs one.
  * @param {string} method
  * @param {string} path
@@ -83,20 +103,17 @@ export async function send(method, path, options = {}) {
   if (login) headers.set("Authorization", login);
   if (body !== undefined) headers.set("Content-Type", "application/json");
   const content = body === undefined ? null : body instanceof Blob ? body : stringify(body);
-  const response = await fetch(`../${path}${queryText(query)}`, { method, headers, signal, body: content }).catch(
-    () => {
-      signal?.throwIfAborted();
-      throw new ApiError(0, "The endpoint does not respond.");
-    },
+  const response = await fetch(`../${path}${queryText(query)}`, { method, headers, signal, body: content }).catch(() =>
+    lose(method, options),
   );
   if (response.ok) return response;
   const error = await response.json().catch(() => ({}));
-  const message = String(error.message ?? `The response has status ${response.status}.`);
+  const message = inPageWords(String(error.message ?? `The response has status ${response.status}.`));
   if (error.error_code === 40403) throw new ApiError(404, "The topic or the partition does not exist.");
   const hasUsers = response.headers.get("WWW-Authenticate")?.includes("Basic") ?? false;
   if (response.status === 401 && (await signIn({ hasUsers, message, refused: login, insists: method !== "GET" })))
     return send(method, path, options);
-  throw new ApiError(response.status, response.status === 401 ? "You are not signed in." : message);
+  throw new ApiError(response.status, response.status === 401 ? "You are not signed in." : message, error);
 }
 
 /**
@@ -106,8 +123,8 @@ export async function send(method, path, options = {}) {
  * @param {Options} [options]
  * @returns {Promise<T>}
  */
-export async function call(method, path, options) {
-  const text = await (await send(method, path, options)).text();
+export async function call(method, path, options = {}) {
+  const text = await (await send(method, path, options)).text().catch(() => lose(method, options));
   return /** @type {T} */ (parse(text || "null"));
 }
 
@@ -131,7 +148,7 @@ export async function optional(request) {
   try {
     return await request;
   } catch (error) {
-    if (error instanceof ApiError && error.status > 401) return null;
+    if (error instanceof ApiError && [403, 404, 501].includes(error.status)) return null;
     throw error;
   }
 }

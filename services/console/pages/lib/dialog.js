@@ -1,5 +1,5 @@
 // Modal forms, questions before destructive actions, and short messages.
-import { h } from "./dom.js";
+import { fill, h } from "./dom.js";
 
 /**
  * @param {string} label
@@ -17,22 +17,30 @@ export function messageOf(error) {
 }
 
 /**
- * Resolves to true when `submit` has succeeded, and to false when the user has closed the dialog.
+ * Resolves to true when `submit` has succeeded, and to false when the user has closed the dialog. Neither a double
+ * click, nor Enter in a field, presses a button of the class "danger".
  * @param {object} form
  * @param {string} form.title
  * @param {Child} form.body
  * @param {string | HTMLButtonElement} form.action The button that submits, or its label.
- * @param {() => unknown} form.submit The dialog shows what it throws, and stays open then or if it returns false.
+ * @param {(cautious: boolean) => unknown} form.submit The dialog shows what it throws, and stays open then or if it
+ *   returns false. Pass `cautious` to a route that warns; it is false once the user has seen the warning.
  * @param {boolean} [form.isDestructive]
  * @param {boolean} [form.isWide]
  * @param {string} [form.error]
  * @returns {Promise<boolean>}
  */
 export function formDialog({ title, body, action, submit, isDestructive, isWide, error }) {
-  const problem = h("p", { class: "problem", role: "alert" }, error);
-  const go = typeof action === "string" ? h("button", isDestructive ? "danger" : "primary", action) : action;
+  const problem = h("p", { class: "problem", role: "alert", tabindex: -1 }, error);
+  const go = typeof action === "string" ? h("button", "", action) : action;
   const cancel = h("button", { type: "button", autofocus: isDestructive, onclick: () => dialog.close() }, "Cancel");
-  let isBusy = false;
+  let [isBusy, isWarned] = [false, false];
+  /** @param {boolean} warned */
+  const setWarned = (warned) => {
+    isWarned = warned;
+    if (typeof action === "string")
+      fill(go, action, warned && " anyway").className = warned || isDestructive ? "danger" : "primary";
+  };
   /** @param {Event} event */
   const onsubmit = async (event) => {
     event.preventDefault();
@@ -41,15 +49,28 @@ export function formDialog({ title, body, action, submit, isDestructive, isWide,
     problem.textContent = "";
     go.setAttribute("aria-busy", "true");
     try {
-      if ((await submit()) !== false) dialog.close("done");
+      if ((await submit(!isWarned)) !== false) dialog.close("done");
     } catch (failure) {
-      if (dialog.open) problem.textContent = messageOf(failure);
+      if (dialog.open) fill(problem, messageOf(failure)).scrollIntoView({ block: "nearest" });
       else toast(messageOf(failure));
+      if (Object(failure).isRisky) {
+        setWarned(true);
+        problem.focus();
+      }
     }
     go.removeAttribute("aria-busy");
     isBusy = false;
   };
-  const form = h("form", { onsubmit }, h("h2", "", title), body, problem, h("footer", "", cancel, go));
+  /** @param {Event} event */
+  const onkeydown = (event) => {
+    const isEnter = event instanceof KeyboardEvent && event.key === "Enter";
+    const isInField = event.target instanceof Element && event.target.matches("input, select");
+    if (isEnter && (event.repeat || isInField) && go.matches(".danger")) event.preventDefault();
+  };
+  go.addEventListener("click", (event) => event.detail > 1 && event.preventDefault());
+  setWarned(false);
+  const attributes = { onsubmit, onkeydown, oninput: () => setWarned(false) };
+  const form = h("form", attributes, h("h2", "", title), body, problem, h("footer", "", cancel, go));
   /** @type {HTMLDialogElement} */
   const dialog = h("dialog", { class: isWide && "wide", "aria-label": title }, form);
   document.body.append(dialog);
@@ -67,7 +88,7 @@ export function formDialog({ title, body, action, submit, isDestructive, isWide,
  * @param {string} action Such as "Delete topic".
  * @param {string} name Of what it applies to.
  * @param {string} consequence
- * @param {() => Promise<unknown>} submit
+ * @param {(cautious: boolean) => Promise<unknown>} submit
  */
 export function confirm(action, name, consequence, submit) {
   const body = [h("p", "subject", name), h("p", "", consequence)];

@@ -1,6 +1,9 @@
 // Numbers, sizes and times as text.
 
-export const UNKNOWN = "–";
+/** For a figure that could not be read, and for one that does not exist. */
+export const [UNKNOWN, NONE] = ["Unknown", "–"];
+/** Of all times that the console shows and takes. */
+export const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /**
  * With all its digits.
@@ -64,6 +67,14 @@ export function localTime(time) {
  */
 export function words(name) {
   return name.charAt(0) + name.slice(1).toLowerCase().replaceAll("_", " ");
+}
+
+/**
+ * In quotes if a page would hide its spaces.
+ * @param {string} name
+ */
+export function exact(name) {
+  return /^\s|\s$|:\s|\s\s/.test(name) ? `"${name.replaceAll(" ", "\u00a0")}"` : name;
 }
 
 /**

@@ -1,8 +1,9 @@
 // Changes that the controller plans: their preview, their progress, and their end.
 import { call, optional, own } from "./api.js";
 import { confirm, field, formDialog, toast } from "./dialog.js";
-import { fill, h } from "./dom.js";
+import { h } from "./dom.js";
 import { counted, integer, size, words } from "./format.js";
+import { previewDialog } from "./preview.js";
 import { table } from "./table.js";
 import { action, badge, notice, section } from "./widgets.js";
 
@@ -25,6 +26,8 @@ function throttleField(required) {
 function planView(page, plan) {
   const part = plan.moves_count > SHOWN_MOVES ? ` These are the first ${SHOWN_MOVES}.` : "";
   return [
+    plan.warnings.map((warning) => notice("warn", warning)),
+    plan.changes_nothing && notice("good", "There is nothing to start."),
     h("p", "", `The plan has ${counted(plan.moves_count, "move")} with ${size(plan.bytes_to_copy)}.${part}`),
     plan.notes.map((note) => notice("", note)),
     plan.moves.length > 0 &&
@@ -38,7 +41,7 @@ function planView(page, plan) {
 }
 
 /**
- * A dialog that starts a change only after it has shown the plan for the same input.
+ * A dialog that starts only the plan that it has shown.
  * @param {Page} page
  * @param {string} title
  * @param {string} path
@@ -46,25 +49,16 @@ function planView(page, plan) {
  * @param {() => object} fields Of the request.
  */
 export async function planDialog(page, title, path, content, fields = () => ({})) {
-  const [throttle, preview, go] = [throttleField(false), h("div", "stack tight"), h("button", "primary", "Preview")];
-  let previewed = "";
-  const oninput = () => {
-    previewed = "";
-    go.textContent = "Preview";
-    fill(preview);
-  };
-  const submit = async () => {
-    const wanted = JSON.stringify(fields());
-    const body = { ...fields(), throttle: throttle.bytes(), dry_run: wanted !== previewed };
+  const throttle = throttleField(false);
+  const preview = async () => {
     /** @type {MovePlan} */
-    const plan = await call("POST", path, { body });
-    previewed = wanted;
-    go.textContent = "Start";
-    fill(preview, planView(page, plan));
-    return !body.dry_run;
+    const plan = await call("POST", path, { body: { ...fields(), dry_run: true } });
+    const run = () => call("POST", path, { body: { ...fields(), throttle: throttle.bytes(), plan_id: plan.plan_id } });
+    return { content: planView(page, plan), label: "Start", run: plan.changes_nothing ? undefined : run };
   };
-  const body = [h("div", { oninput }, content), throttle.element, preview];
-  if (!(await formDialog({ title, body, action: go, submit, isWide: true }))) return;
+  // The plan does not depend on the throttle.
+  throttle.element.addEventListener("input", (event) => event.stopPropagation());
+  if (!(await previewDialog({ title, inputs: [content, throttle.element], preview }))) return;
   toast("The change has begun.");
   page.refresh();
 }
@@ -77,27 +71,32 @@ function titleOf({ type, node_id: node, topic_name: topic, replication_factor: f
 
 /**
  * @param {Page} page
- * @param {NodeChange[]} changes
+ * @param {NodeReport} report
+ * @param {string} [topic] Only its changes are listed.
  */
-export function runningChanges(page, changes) {
+export function runningChanges(page, { changes: all, changes_id: id }, topic) {
+  const changes = all.filter((one) => topic === undefined || one.topic_name === topic);
   if (changes.length === 0) return null;
   const cancel = async () => {
-    const submit = () => call("POST", own("nodes:cancel"), { body: {} });
+    const submit = () => call("POST", own("nodes:cancel"), { body: { changes_id: id } });
     const consequence = "Running moves return to their old replicas. Finished moves stay.";
-    if (await confirm("Cancel changes", "All changes of the cluster", consequence, submit)) page.refresh();
+    await confirm("Cancel changes", all.map(titleOf).join("\n"), consequence, submit);
+    page.refresh();
   };
   const throttle = async () => {
     const { element, bytes } = throttleField(true);
     const submit = () => call("POST", own("nodes:throttle"), { body: { throttle: bytes() } });
     if (await formDialog({ title: "Set throttle", body: element, action: "Save", submit })) page.refresh();
   };
+  /** @param {NodeChange} row A stalled change may have no plan for its rest. */
+  const isCounted = (row) => row.moves_left > 0 || !row.obstacle;
   return section(
     "Running changes",
     table(page, "changes", changes, [
       { label: "Change", cell: titleOf, look: "name" },
       { label: "State", cell: (row) => (row.obstacle ? badge("Stalled", "warn") : badge("Running", "good")) },
-      { label: "Moves left", cell: (row) => integer(row.moves_left), look: "number" },
-      { label: "Left to copy", cell: (row) => size(row.bytes_left), look: "number" },
+      { label: "Moves left", cell: (row) => integer(isCounted(row) ? row.moves_left : null), look: "number" },
+      { label: "Left to copy", cell: (row) => size(isCounted(row) ? row.bytes_left : null), look: "number" },
       { label: "Throttle", cell: (row) => (row.throttle ? `${size(row.throttle)}/s` : "None"), look: "number" },
     ]),
     changes.map((one) => one.obstacle && notice("warn", one.obstacle)),
@@ -106,17 +105,12 @@ export function runningChanges(page, changes) {
 }
 
 /**
- * A part that is hidden if the user may not see the nodes, or the controller does not report them.
+ * A part that is empty if the user may not see the nodes, or the controller does not report them.
  * @param {Page} page
  * @param {(report: NodeReport) => Child} show
  */
 export function nodesPart(page, show) {
   /** @type {() => Promise<NodeReport | null>} */
   const load = () => optional(page.get(own("nodes")));
-  const part = page.part(load, (report) => {
-    part.hidden = report === null;
-    return report && show(report);
-  });
-  part.hidden = true;
-  return part;
+  return page.part(load, (report) => report && show(report));
 }

@@ -1,7 +1,11 @@
 // One visit of a view: its address, its requests, and the parts of it that refresh themselves.
 import { ApiError, get, queryText } from "./api.js";
 import { fill, h } from "./dom.js";
+import { localTime } from "./format.js";
 import { errorState, notice } from "./widgets.js";
+
+// How long a new answer may be overdue before the old one gets a mark.
+const PATIENCE_MS = 4000;
 
 /**
  * The address of a view.
@@ -76,7 +80,8 @@ export class Page {
   }
 
   /**
-   * An element that shows what `load` returns, and loads it again while the tab is visible.
+   * An element that shows what `load` returns, and loads it again while the tab is visible. Whatever keeps it from
+   * that, the element says so.
    * @template T
    * @param {() => Promise<T>} load
    * @param {(data: T) => Child} show
@@ -84,34 +89,53 @@ export class Page {
    */
   part(load, show, seconds = 5) {
     const [warning, content] = [h("div"), h("div", "stack", h("p", "loading", "Loading…"))];
-    let [turn, timer, shown] = [0, 0, ""];
+    let [turn, timer, overdue, shown, shownAt] = [0, 0, 0, "", 0];
+    /** @param {string} [reason] None if the content is up to date. */
+    const mark = (reason) => {
+      const age = `This is from ${localTime(shownAt).slice(11, 19)}, and no longer up to date.`;
+      const isOld = reason !== undefined && shown !== "" && content.hasChildNodes();
+      fill(warning, isOld && notice("warn", `${age} ${reason}`));
+      content.classList.toggle("old", isOld);
+    };
+    /** @param {boolean} isForced */
+    const update = async (isForced) => {
+      const mine = turn;
+      overdue = setTimeout(() => mark("The answer takes long."), PATIENCE_MS);
+      const data = await load();
+      if (mine !== turn) return;
+      const [text, selection] = [JSON.stringify(data), getSelection()];
+      if (!isForced && text !== shown && selection?.type === "Range" && selection.containsNode(content, true))
+        return mark("It is paused while its text is selected.");
+      if (isForced || text !== shown) redraw(content, show(data));
+      [shown, shownAt] = [text, Date.now()];
+      mark();
+    };
     /** @param {boolean} isForced */
     const run = async (isForced) => {
       const [mine, began] = [++turn, performance.now()];
       clearTimeout(timer);
-      const isInUse = document.hidden || document.querySelector("dialog") || getSelection()?.type === "Range";
+      clearTimeout(overdue);
+      if (!isForced && document.hidden) {
+        mark("It is paused while the tab is hidden.");
+        return document.addEventListener("visibilitychange", () => run(false), { once: true, signal: this.signal });
+      }
       try {
-        if (isForced || !isInUse) {
-          const data = await load();
-          if (mine !== turn) return;
-          const text = JSON.stringify(data);
-          if (isForced || text !== shown) redraw(content, show(data));
-          shown = text;
-          fill(warning);
-        }
+        await update(isForced);
       } catch (error) {
         if (mine !== turn || this.signal.aborted) return;
         const isTemporary = error instanceof ApiError && (error.status === 0 || error.status > 501);
-        if (!isTemporary) shown = "";
-        fill(warning, isTemporary && shown && notice("warn", `This is no longer up to date. ${error.message}`));
+        if (!isTemporary || !content.hasChildNodes()) shown = "";
+        mark(isTemporary ? error.message : undefined);
         if (!shown)
           redraw(
             content,
             errorState(error, () => this.refresh()),
           );
       }
+      if (mine !== turn) return;
+      clearTimeout(overdue);
       // A slow cluster is asked less often.
-      const pause = Math.max(seconds * 1000, 5 * Math.min(performance.now() - began, 6000));
+      const pause = Math.max(seconds * 1000, 2 * Math.min(performance.now() - began, 6000));
       if (!this.signal.aborted) timer = setTimeout(() => this.signal.aborted || run(false), pause);
     };
     this.#parts.push(() => run(true));

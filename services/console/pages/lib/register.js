@@ -1,8 +1,9 @@
 // Registers a schema, after the registry's verdict.
-import { call, own } from "./api.js";
-import { field, formDialog, toast } from "./dialog.js";
-import { fill, h, select } from "./dom.js";
+import { call, get, optional, own } from "./api.js";
+import { field, toast } from "./dialog.js";
+import { h, select } from "./dom.js";
 import { isJson, pretty } from "./json.js";
+import { previewDialog } from "./preview.js";
 import { notice } from "./widgets.js";
 
 /** @param {string} line Such as "com.example.Address address-value 1". */
@@ -37,43 +38,34 @@ export async function registerSchema(name, base) {
   const schema = h("textarea", { rows: 14, required: true, spellcheck: "false" }, text);
   const known = base?.references.map((one) => `${one.name} ${one.subject} ${one.version}`).join("\n");
   const references = h("textarea", { rows: 2, spellcheck: "false" }, known);
-  const [verdict, go] = [h("div", { class: "preview stack tight", role: "status" }), h("button", "primary")];
-  let isAccepted = false;
-  const changed = () => {
-    isAccepted = false;
-    fill(verdict);
-    fill(go, "Check");
-  };
-  const submit = async () => {
+  const preview = async () => {
     const lines = references.value.split("\n").filter((line) => line.trim());
-    const body = { type: type.value, schema: schema.value, references: lines.map(referenceOf), dry_run: !isAccepted };
+    const body = { type: type.value, schema: schema.value, references: lines.map(referenceOf) };
     const path = own("subjects", subject.value.trim(), "versions");
-    inputs.inert = true;
-    /** @type {SchemaVerdict} */
-    const answer = await call("POST", path, { body }).finally(() => {
-      inputs.inert = false;
-    });
-    if (isAccepted) return toast(answer.version ? `Registered as version ${answer.version}.` : "Registered.");
-    isAccepted = answer.is_accepted && answer.version === null;
-    if (isAccepted) fill(go, "Register");
-    fill(
-      verdict,
+    /** @type {[SchemaVerdict, Subject | null]} */
+    const [answer, existing] = await Promise.all([
+      call("POST", path, { body: { ...body, dry_run: true } }),
+      name === undefined ? optional(get(own("subjects", subject.value.trim()))) : null,
+    ]);
+    const run = async () => {
+      /** @type {SchemaVerdict} */
+      const { version } = await call("POST", path, { body });
+      toast(version ? `Registered as version ${version}.` : "Registered.");
+    };
+    const isAccepted = answer.is_accepted && answer.version === null;
+    const content = [
       isAccepted && notice("good", "The schema is valid, and the subject accepts it."),
+      isAccepted && existing && notice("warn", "The subject exists, so this becomes its latest version."),
       answer.version !== null && notice("", `The subject already has this schema, as version ${answer.version}.`),
       answer.problems.map((problem) => notice("bad", problem)),
-    );
-    return false;
+    ];
+    return { content, label: "Register", run: isAccepted ? run : undefined };
   };
-  const inputs = h(
-    "div",
-    { class: "stack", oninput: changed },
+  const inputs = [
     h("div", "pair uneven", field("Subject", subject), field("Type", type)),
     field("Schema", schema),
     field("References", references, "Optional, one on each line: name, subject and version, with spaces between."),
-  );
-  changed();
+  ];
   const title = name === undefined ? "Register schema" : "New version";
-  return (await formDialog({ title, body: [inputs, verdict], action: go, submit, isWide: true }))
-    ? subject.value.trim()
-    : null;
+  return (await previewDialog({ title, inputs, preview, label: "Check" })) ? subject.value.trim() : null;
 }

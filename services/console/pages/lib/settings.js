@@ -2,7 +2,7 @@
 import { call, v3 } from "./api.js";
 import { confirm, field, formDialog } from "./dialog.js";
 import { h } from "./dom.js";
-import { duration, size, UNKNOWN } from "./format.js";
+import { duration, NONE, size } from "./format.js";
 import { table } from "./table.js";
 import { action, badge, filterBox, filtered, noMatch } from "./widgets.js";
 
@@ -19,7 +19,7 @@ const SOURCES = {
  * @param {Setting} setting
  */
 function shownValue({ name, value, is_sensitive: isSensitive }) {
-  if (isSensitive || value === null) return h("span", "muted", isSensitive ? "Hidden" : UNKNOWN);
+  if (isSensitive || value === null) return h("span", "muted", isSensitive ? "Hidden" : NONE);
   const isLong = /^\d{4,15}$/.test(value);
   const easy = isLong && (name.endsWith(".ms") ? duration(Number(value)) : name.endsWith(".bytes") && size(value));
   return [h("code", "", value), easy && h("span", "muted aside", easy)];
@@ -32,17 +32,22 @@ function shownValue({ name, value, is_sensitive: isSensitive }) {
  */
 export function settings(page, kind, id) {
   const ownSource = kind === "topics" ? "DYNAMIC_TOPIC_CONFIG" : "DYNAMIC_BROKER_CONFIG";
+  /** @param {boolean} cautious */
+  const caution = (cautious) => (kind === "brokers" ? { cautious } : {});
   /** @param {Setting} setting */
   const edit = async ({ name, value, is_sensitive: isSensitive }) => {
     const input = h("input", { class: "mono", value, type: isSensitive && "password" });
-    const submit = () => call("PUT", v3(kind, id, "configs", name), { body: { value: input.value } });
+    /** @param {boolean} cautious */
+    const submit = (cautious) =>
+      call("PUT", v3(kind, id, "configs", name), { query: caution(cautious), body: { value: input.value } });
     const deletes = /retention|cleanup/.test(name) ? "A shorter retention, or another policy, can delete records." : "";
-    if (await formDialog({ title: "Change setting", body: field(name, input, deletes), action: "Save", submit }))
-      page.refresh();
+    const form = { title: "Change setting", body: field(name, input, deletes), action: "Save", submit };
+    if (await formDialog({ ...form, isDestructive: deletes !== "" })) page.refresh();
   };
   /** @param {Setting} setting */
   const reset = async ({ name }) => {
-    const submit = () => call("DELETE", v3(kind, id, "configs", name));
+    /** @param {boolean} cautious */
+    const submit = (cautious) => call("DELETE", v3(kind, id, "configs", name), { query: caution(cautious) });
     if (await confirm("Reset setting", name, "The default applies again.", submit)) page.refresh();
   };
   /** @param {Setting} setting */

@@ -1,8 +1,8 @@
 // The small parts that all views are made of.
 import { ApiError, endpoint } from "./api.js";
-import { messageOf } from "./dialog.js";
+import { messageOf, toast } from "./dialog.js";
 import { h } from "./dom.js";
-import { duration, integer, localTime, UNKNOWN, words } from "./format.js";
+import { duration, integer, localTime, NONE, UNKNOWN, words } from "./format.js";
 
 /** @typedef {"" | "good" | "warn" | "bad"} Tone */
 
@@ -28,11 +28,22 @@ export function section(title, ...content) {
  * A button that changes something; there is none if the endpoint does not allow that.
  * @param {Change} change
  * @param {string} label
- * @param {() => unknown} onclick
+ * @param {() => unknown} act Further clicks do nothing until its promise has settled.
  * @param {"" | "primary" | "risky" | "quiet" | "quiet risky"} look
  * @param {string} [subject] For screen readers, if the label is repeated in each row.
  */
-export function action(change, label, onclick, look = "", subject) {
+export function action(change, label, act, look = "", subject) {
+  let isBusy = false;
+  const onclick = async () => {
+    if (isBusy) return;
+    isBusy = true;
+    try {
+      await act();
+    } catch (error) {
+      toast(messageOf(error));
+    }
+    isBusy = false;
+  };
   const name = subject && `${label} ${subject}`;
   const isAllowed = !endpoint.isReadOnly && (endpoint.changes?.includes(change) ?? true);
   return isAllowed && h("button", { type: "button", class: `action ${look}`, onclick, "aria-label": name }, label);
@@ -78,7 +89,7 @@ export function progressBar(share) {
 
 /** @param {string | null} iso */
 export function time(iso) {
-  return iso === null ? UNKNOWN : h("time", { datetime: iso, title: iso }, localTime(iso).slice(0, -".123".length));
+  return iso === null ? NONE : h("time", { datetime: iso, title: iso }, localTime(iso).slice(0, -".123".length));
 }
 
 /**
@@ -124,7 +135,7 @@ const ADVICE = {
   403: ["Not allowed", "Ask for an ACL, or sign in as another user."],
   404: ["Not found", "It may have been deleted. Check the name in the address."],
   501: ["Not available for this cluster", ""],
-  503: ["The cluster cannot answer now", "Check that its brokers run."],
+  503: ["There is no answer now", ""],
 };
 
 /**

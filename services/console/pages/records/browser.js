@@ -1,15 +1,16 @@
-// The records of a topic: the controls, and the loading that they start. The page's address has all choices.
-import { messageOf, toast } from "../lib/dialog.js";
+// The records of a topic: loads those of the selection, and has the buttons that work on them.
+import { messageOf } from "../lib/dialog.js";
 import { fill, h, select } from "../lib/dom.js";
-import { counted, integer, localTime } from "../lib/format.js";
+import { counted, integer } from "../lib/format.js";
 import { redraw } from "../lib/page.js";
-import { action, checkBox, emptyState, errorState, notice } from "../lib/widgets.js";
+import { action, checkBox, emptyState, errorState, notice, progressBar } from "../lib/widgets.js";
 import { compose } from "./compose.js";
 import { FORMATS, formatNamed } from "./content.js";
 import { exportRecords } from "./export.js";
 import { importRecords, sendAll } from "./import.js";
 import { RecordTable } from "./list.js";
-import { arrivals, backwards, forwards, matches } from "./sources.js";
+import { SelectionForm } from "./selection.js";
+import { arrivals, backwards, counts, forwards, matches, PAGE } from "./sources.js";
 
 const RECORDS_MAX = 5000;
 const MATCHES_AT_ONCE = 200;
@@ -25,11 +26,10 @@ export class RecordBrowser {
   #table;
   #run = new AbortController();
   #status = h("div", { class: "progress", role: "status" });
+  #total = h("div", { class: "progress total", role: "status" });
   #warning = h("div", "end");
   #end = h("div", "end");
-  #partition = select({ "aria-label": "Partition" }, []);
-  #start;
-  #at = h("input", { required: true, step: "any", pattern: "\\d{1,19}" });
+  #form;
   #live = h("button", { type: "button", class: "live", onclick: () => this.#toggleLive() }, "Follow live");
 
   /**
@@ -40,25 +40,12 @@ export class RecordBrowser {
     this.#page = page;
     this.#topic = topic;
     this.#table = new RecordTable(topic, (record) => this.#resend(record));
-    this.#start = select(
-      { "aria-label": "Start" },
-      [
-        ["", "Newest first"],
-        ["oldest", "Oldest first"],
-        ["time", "From time"],
-        ["offset", "From offset"],
-      ],
-      this.#choice("start"),
-    );
-    this.setPartitions(0);
-    this.#shapeInput();
-    this.#at.value =
-      this.#start.value === "time" ? localTime(this.#choice("at")).replace(" ", "T") : this.#choice("at");
+    this.#form = new SelectionForm(page, topic, () => this.restart(), this.#buttons());
     this.element = h(
       "div",
       "stack tight",
-      this.#form(),
-      h("div", "toolbar", this.#status, this.#options()),
+      this.#form.element,
+      h("div", "toolbar", this.#status, this.#total, this.#options()),
       this.#warning,
       this.#table.element,
       this.#end,
@@ -68,14 +55,7 @@ export class RecordBrowser {
 
   /** @param {number} count */
   setPartitions(count) {
-    const chosen = this.#partition.options.length > 0 ? this.#partition.value : this.#choice("partition");
-    const numbers = count > 0 ? Array.from({ length: count }, (_, at) => String(at)) : [chosen].filter(Boolean);
-    if (this.#partition.options.length === numbers.length + 1) return;
-    fill(
-      this.#partition,
-      new Option("All partitions", ""),
-      numbers.map((number) => new Option(`Partition ${number}`, number)),
-    ).value = chosen;
+    this.#form.setPartitions(count);
   }
 
   /** Loads the records that the address asks for. */
@@ -83,25 +63,21 @@ export class RecordBrowser {
     this.#run.abort();
     this.#run = new AbortController();
     const reading = this.#reading(this.#run.signal);
-    const [start, filter] = [this.#choice("start"), this.#filter()];
+    const [start, { query, hasFilter }] = [this.#choice("start"), this.#form.value()];
     this.#table.open(null);
     this.#table.show([]);
     this.#shapeTable();
-    fill(this.#warning);
-    fill(this.#end);
+    for (const part of [this.#warning, this.#total, this.#end]) fill(part);
     this.#live.setAttribute("aria-pressed", String(this.#page.query.has("live")));
-    if (this.#page.query.has("live")) return this.#guarded(() => this.#follow(reading, filter));
-    if (filter.text || filter.where)
-      return this.#guarded(() =>
-        this.#search(
-          matches(reading, {
-            ...this.#selection().query,
-            order: start === "offset" ? null : start ? "oldest" : "newest",
-          }),
-        ),
-      );
-    const from = start === "time" || start === "offset" ? { [start]: this.#choice("at") } : {};
-    return this.#guarded(() => this.#more(start ? forwards(reading, from) : backwards(reading)));
+    if (this.#page.query.has("live")) return this.#guarded(() => this.#follow(reading, query));
+    // Timestamps can be in any order, so only a search finds exactly those of a span.
+    if (hasFilter || start === "time" || (start === "offset" && !this.#choice("partition"))) {
+      const source = matches(reading, { ...query, order: start ? "oldest" : "newest", limit: hasFilter ? null : PAGE });
+      return this.#guarded(() => this.#search(source, hasFilter));
+    }
+    return this.#guarded(() =>
+      this.#more(start ? forwards(reading, { offset: query.first_offset }) : backwards(reading)),
+    );
   }
 
   /** @param {string} name */
@@ -109,48 +85,8 @@ export class RecordBrowser {
     return this.#page.query.get(name) ?? "";
   }
 
-  /** The paths of the fields that are columns. A comma may also be within a quoted name. */
-  #columns() {
-    const paths = this.#choice("columns").match(/("(\\.|[^"\\])*"|'[^']*'|[^,])+/g) ?? [];
-    return paths.map((path) => path.trim()).filter(Boolean);
-  }
-
   #shapeTable() {
-    this.#table.setShape(formatNamed(this.#choice("keys")), formatNamed(this.#choice("format")), this.#columns());
-  }
-
-  /** @returns {Query} */
-  #filter() {
-    const text = this.#choice("text");
-    return { where: this.#choice("where"), ...(text && { text, in: this.#choice("in"), ignore_case: true }) };
-  }
-
-  /**
-   * All records that the page's choices select, whether they are loaded or not.
-   * @returns {import("./sources.js").Selection}
-   */
-  #selection() {
-    const [start, at, partition, filter] = [
-      this.#choice("start"),
-      this.#choice("at"),
-      this.#choice("partition"),
-      this.#filter(),
-    ];
-    const parts = [
-      `All records of ${partition && `partition ${partition} of `}${this.#topic}`,
-      start === "time" && `from ${localTime(at)} on`,
-      start === "offset" && `from offset ${at} on`,
-      filter.text && `that contain "${filter.text}"`,
-      filter.where && `where ${filter.where}`,
-    ];
-    return {
-      query: {
-        ...filter,
-        time: start === "time" ? at : null,
-        cursor: start === "offset" ? `${partition || 0}-${at}` : null,
-      },
-      description: `${parts.filter(Boolean).join(" ")}.`,
-    };
+    this.#table.setShape(formatNamed(this.#choice("keys")), formatNamed(this.#choice("format")), this.#form.columns());
   }
 
   /**
@@ -164,7 +100,8 @@ export class RecordBrowser {
       aborted: !this.#page.query.has("committed"),
       key: format ?? formatNamed(this.#choice("keys")).ask,
       value: format ?? formatNamed(this.#choice("format")).ask,
-      fields: this.#columns().join(","),
+      fields: this.#form.columns().join(","),
+      decode_for_filters: true,
     };
     return { topic: this.#topic, query, signal: AbortSignal.any([signal, this.#page.signal]) };
   }
@@ -184,104 +121,22 @@ export class RecordBrowser {
     }
   }
 
-  #shapeInput() {
-    const start = this.#start.value;
-    this.#at.hidden = this.#at.disabled = start !== "time" && start !== "offset";
-    this.#at.type = start === "time" ? "datetime-local" : "text";
-    this.#at.value =
-      start === "time"
-        ? localTime(Date.now() - 3_600_000)
-            .slice(0, 16)
-            .replace(" ", "T")
-        : "0";
-    this.#at.setAttribute("aria-label", start === "time" ? "Time" : "Offset");
-    if (start === "offset" && this.#partition.value === "" && this.#partition.options.length > 1)
-      this.#partition.value = "0";
-  }
-
-  #form() {
-    const text = h("input", {
-      type: "search",
-      placeholder: "Search records",
-      "aria-label": "Search records",
-      maxlength: 256,
-      value: this.#choice("text"),
-    });
-    const part = select(
-      { "aria-label": "Search in" },
-      [
-        ["", "Everywhere"],
-        ["key", "In keys"],
-        ["value", "In values"],
-        ["headers", "In headers"],
-      ],
-      this.#choice("in"),
-    );
-    /** @type {(name: string, label: string, example: string) => HTMLInputElement} */
-    const pathBox = (name, label, example) =>
-      h("input", {
-        type: "search",
-        class: `mono ${name}`,
-        placeholder: `${label}: ${example}`,
-        "aria-label": label,
-        maxlength: 1000,
-        spellcheck: "false",
-        autocapitalize: "off",
-        value: this.#choice(name),
-      });
-    const where = pathBox("where", "Filter by fields", 'customer.id = 7 and $key != "a"');
-    const columns = pathBox("columns", "Columns", "customer.id, total");
-    /** @param {Event} event */
-    const onsubmit = (event) => {
-      event.preventDefault();
-      const start = this.#start.value;
-      const at = this.#at.disabled ? "" : start === "time" ? new Date(this.#at.value).toISOString() : this.#at.value;
-      const live = start ? "" : this.#choice("live");
-      this.#page.setQuery({
-        start,
-        at,
-        live,
-        partition: this.#partition.value,
-        text: text.value,
-        in: part.value,
-        where: where.value.trim(),
-        columns: columns.value.trim(),
-        open: "",
-      });
-      this.restart();
-    };
-    const write = async () =>
-      (await compose(
-        this.#topic,
-        this.#table.records.find((one) => one.value_schema?.schema_id),
-      )) && this.#written();
+  /** @returns {[Child, Child]} */
+  #buttons() {
     const reading = () => this.#reading(this.#page.signal);
-    const transfers = [
-      button("Export", () => exportRecords(reading(), this.#selection(), this.#columns())),
-      action("records", "Import", async () => (await importRecords(reading())) && this.#written()),
-      action("records", "Send all again", () => sendAll(reading(), this.#selection())),
+    const sample = () => this.#table.records.find((one) => one.value_schema?.schema_id);
+    const write = async () => (await compose(this.#topic, sample())) && this.#written();
+    return [
+      [this.#live, action("records", "Write record", write, "primary")],
+      [
+        button(
+          "Export",
+          () => this.#form.apply() && exportRecords(reading(), this.#form.value(), this.#form.columns()),
+        ),
+        action("records", "Import", async () => (await importRecords(reading())) && this.#written()),
+        action("records", "Send all again", () => this.#form.apply() && sendAll(reading(), this.#form.value())),
+      ],
     ];
-    const form = h(
-      "form",
-      { class: "stack tight", onsubmit },
-      h(
-        "div",
-        "toolbar",
-        this.#start,
-        this.#at,
-        this.#partition,
-        text,
-        part,
-        h("div", "actions", this.#live, action("records", "Write record", write, "primary")),
-      ),
-      h("div", "toolbar", where, columns, h("button", "", "Apply"), h("div", "actions", transfers)),
-    );
-    this.#start.addEventListener("change", () => this.#shapeInput());
-    for (const control of [this.#start, this.#partition, part])
-      control.addEventListener("change", () => form.requestSubmit());
-    for (const box of [text, where, columns])
-      box.addEventListener("input", () => box.value === "" && form.requestSubmit());
-    return form;
   }
 
   #options() {
@@ -314,9 +169,8 @@ export class RecordBrowser {
       fill(this.#status, `Paused with ${counted(this.#table.records.length, "record")}.`);
       return;
     }
-    this.#start.value = "";
-    this.#shapeInput();
-    this.#page.setQuery({ live: "1", start: "", at: "" });
+    if (!this.#form.apply()) return;
+    this.#page.setQuery({ live: "1" });
     this.restart();
   }
 
@@ -330,19 +184,15 @@ export class RecordBrowser {
    * @param {KafkaRecord} shown
    */
   async #resend(shown) {
-    const start = { partition: shown.partition_id, offset: shown.offset, aborted: true };
+    const start = { partition: shown.partition_id, offset: shown.offset, aborted: true, fields: null };
     /** @param {string} format */
     const again = async (format) => {
       const [record] = (await forwards(this.#reading(this.#page.signal, format), start).next()).value.records;
       if (record?.offset !== shown.offset) throw new Error("The record has been deleted meanwhile.");
       return record;
     };
-    try {
-      const [decoded, stored] = await Promise.all([again("auto_text"), again("text")]);
-      if (await compose(this.#topic, decoded, stored)) this.#written();
-    } catch (error) {
-      toast(messageOf(error));
-    }
+    const [decoded, stored] = await Promise.all([again("auto_text"), again("text")]);
+    if (await compose(this.#topic, decoded, stored)) this.#written();
   }
 
   /** @param {AsyncGenerator<import("./sources.js").Batch>} source */
@@ -351,14 +201,25 @@ export class RecordBrowser {
     const { value: batch } = await source.next();
     const records = [...this.#table.records, ...batch.records];
     this.#table.show(records);
-    if (this.#page.query.has("open") && records.length === batch.records.length) this.#table.open(records[0] ?? null);
+    if (this.#page.query.has("open") && records.length === batch.records.length) this.#openLinked(records[0]);
     const isForward = this.#page.query.has("start");
     fill(this.#status, `${counted(records.length, "record")}, ${isForward ? "oldest" : "newest"} first.`);
-    const advice = /^(time|offset)$/.test(this.#choice("start"))
-      ? "Choose an earlier start."
-      : "Write one, or follow the topic while a producer writes.";
+    const advice =
+      this.#choice("start") === "offset"
+        ? "Choose an earlier start."
+        : "Write one, or follow the topic while a producer writes.";
     if (batch.isLast) fill(this.#end, records.length === 0 && emptyState("No records", advice));
     else this.#offerMore(isForward ? "Load newer records" : "Load older records", () => this.#more(source));
+  }
+
+  /** @param {KafkaRecord} [first] */
+  #openLinked(first) {
+    const offset = this.#choice("at");
+    if (offset === "" || String(first?.offset) === offset) return this.#table.open(first ?? null);
+    fill(
+      this.#warning,
+      notice("warn", `The record at offset ${offset} no longer exists.`, first && " These follow it."),
+    );
   }
 
   /**
@@ -376,9 +237,14 @@ export class RecordBrowser {
     redraw(this.#end, this.#table.records.length >= RECORDS_MAX ? full : more);
   }
 
-  /** @param {AsyncGenerator<import("./sources.js").Batch>} source */
-  async #search(source) {
-    const enough = this.#table.records.length + MATCHES_AT_ONCE;
+  /**
+   * @param {AsyncGenerator<import("./sources.js").Batch>} source
+   * @param {boolean} hasFilter
+   */
+  async #search(source, hasFilter) {
+    const enough = this.#table.records.length + (hasFilter ? MATCHES_AT_ONCE : PAGE);
+    /** @param {number | bigint} count */
+    const amount = (count) => (hasFilter ? counted(count, "match", "matches") : counted(count, "record"));
     let isStopped = false;
     const [bar, text] = [h("progress", { "aria-label": "Progress of the search" }), h("span", "", "Searching…")];
     const stop = button("Stop", () => {
@@ -394,17 +260,49 @@ export class RecordBrowser {
       if (batch.trouble)
         fill(this.#warning, notice("warn", `The search saw only the bytes of some records: ${batch.trouble}`));
       bar.value = Number(searched) / Math.max(Number(total), 1);
-      const found = `${counted(records.length, "match", "matches")} in ${integer(searched)} of ${counted(total, "offset")}.`;
+      const found = `${amount(records.length)} in ${integer(searched)} of ${counted(total, "offset")}.`;
       text.textContent = found;
       if (!batch.isLast && !isStopped && records.length < enough) continue;
-      fill(this.#status, found, !batch.isLast && " The rest is not searched yet.");
-      if (!batch.isLast) this.#offerMore("Continue the search", () => this.#search(source));
-      else if (records.length === 0)
-        fill(
-          this.#end,
-          emptyState("No record matches", "Try a shorter text, search everywhere, or check the names of the fields."),
-        );
+      const advice = hasFilter
+        ? "Try a shorter text, search everywhere, or check the names of the fields."
+        : "Choose an earlier start.";
+      if (batch.isLast) {
+        fill(this.#status, found);
+        fill(this.#end, records.length === 0 && emptyState(hasFilter ? "No record matches" : "No records", advice));
+        return;
+      }
+      fill(this.#status, isStopped ? `${found} The rest is not searched yet.` : `The first ${amount(records.length)}.`);
+      this.#offerMore(hasFilter ? "Continue the search" : "Load newer records", () => this.#search(source, hasFilter));
+      if (!isStopped && !this.#total.hasChildNodes()) this.#count(amount);
       return;
+    }
+  }
+
+  /**
+   * Runs to the end of the selection by itself.
+   * @param {(count: bigint) => string} amount
+   */
+  async #count(amount) {
+    const [stopping, { signal }] = [new AbortController(), this.#run];
+    const [bar, text] = [progressBar(0), h("span", "", "Counting…")];
+    let sum = 0n;
+    fill(
+      this.#total,
+      bar,
+      text,
+      button("Stop counting", () => stopping.abort(new Error("The count was stopped."))),
+    );
+    try {
+      for await (const { count, share } of counts(
+        this.#reading(AbortSignal.any([signal, stopping.signal])),
+        this.#form.value().query,
+      )) {
+        [sum, bar.value] = [count, share || 0];
+        text.textContent = `Counted ${amount(sum)}`;
+      }
+      if (!signal.aborted) fill(this.#total, `${amount(sum)} in all.`);
+    } catch (error) {
+      if (!signal.aborted) fill(this.#total, `At least ${amount(sum)}. ${messageOf(error)}`);
     }
   }
 
@@ -416,14 +314,19 @@ export class RecordBrowser {
   async #follow(reading, filter) {
     /** @type {KafkaRecord[]} */
     let fresh = [];
-    let [received, drawn, skipped, trouble, isConnected] = [0, 0, 0, "", false];
+    let [received, drawn, skipped, lag, trouble, isConnected] = [0, 0, 0, 0, "", false];
     const draw = () => {
       drawn += fresh.length;
-      this.#table.show([...fresh.reverse(), ...this.#table.records].slice(0, LIVE_ROWS));
+      // After a skip, the last records of a quiet partition come again.
+      const repeated = new Set(fresh.map((one) => `${one.partition_id} ${one.offset}`));
+      const earlier = this.#table.records.filter((one) => !repeated.has(`${one.partition_id} ${one.offset}`));
+      this.#table.show([...fresh.reverse(), ...earlier].slice(0, LIVE_ROWS));
       fresh = [];
       const parts = [
         trouble ? `Waiting: ${trouble}` : `Live: ${counted(received, "record")} received.`,
+        lag > 0 && `${counted(lag, "newer offset")} still to come.`,
         received > LIVE_ROWS &&
+          lag === 0 &&
           `The newest ${LIVE_ROWS} are shown${received > drawn ? `; ${integer(received - drawn)} came too fast and were left out` : ""}.`,
         skipped > 0 && `At least ${counted(skipped, "offset")} skipped to keep up.`,
       ];
@@ -447,7 +350,7 @@ export class RecordBrowser {
         isConnected = true;
         received += records.length;
         skipped += news.skipped ?? 0;
-        trouble = news.trouble ?? "";
+        [lag, trouble] = [news.lag ?? lag, news.trouble ?? ""];
         if (news.undecoded)
           fill(this.#warning, notice("warn", `The filter saw only the bytes of some records: ${news.undecoded}`));
         fresh = [...fresh, ...records].slice(-LIVE_ROWS);

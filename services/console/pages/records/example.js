@@ -2,7 +2,7 @@
 import { get, own } from "../lib/api.js";
 import { parse, pretty, stringify } from "../lib/json.js";
 
-const REFERENCES_MAX = 20;
+const [REFERENCES_MAX, MESSAGES_MAX] = [20, 200];
 // A small schema can describe a huge value, so an example ends after so many parts.
 const PARTS_MAX = 2000;
 const UUID = "00000000-0000-4000-8000-000000000000";
@@ -131,7 +131,7 @@ function jsonExample(documents) {
   return example(documents.get(""), documents.get(""), []);
 }
 
-/** @typedef {{value?: string, fields: {name: string, type: string, isList: boolean, oneof?: object}[]}} ProtoType */
+/** @typedef {{value?: string, isOuter?: boolean, fields: {name: string, type: string, isList: boolean, oneof?: object}[]}} ProtoType */
 
 /**
  * The messages and enums of .proto files by their simple names, in their order.
@@ -149,7 +149,8 @@ function protoTypes(text) {
     const field = /^\s*(repeated\s+|optional\s+|required\s+)?(map\s*<.*>|[\w.]+)\s*\b([\w-]+)\s*=/s.exec(statement);
     if (end === "}") open.pop();
     else if (end === "{") {
-      const type = kind === "oneof" ? within?.type : /^(message|enum)$/.test(kind) ? { fields: [] } : undefined;
+      const type =
+        kind === "oneof" ? within?.type : /^(message|enum)$/.test(kind) ? { fields: [], isOuter: !within } : undefined;
       if (type && kind !== "oneof" && !types.has(name)) types.set(name, type);
       open.push({ kind, type });
     } else if (!within?.type || kind === "option" || kind === "reserved") continue;
@@ -163,9 +164,13 @@ function protoTypes(text) {
   return types;
 }
 
-/** @param {string} text The schema, and then its references. */
-function protobufExample(text) {
-  const types = protoTypes(text);
+/**
+ * For each outer message of the schema.
+ * @param {string[]} texts The schema, and then its references.
+ * @returns {[string, unknown][]}
+ */
+function protobufExamples(texts) {
+  const types = protoTypes(texts.join("\n"));
   let parts = 0;
   /** @type {(type: ProtoType | undefined, outer: ProtoType[]) => unknown} Undefined leaves the field out. */
   const message = (type, outer) => {
@@ -185,20 +190,19 @@ function protobufExample(text) {
     if (name === "bool") return false;
     return name === "string" || name === "bytes" ? "" : message(types.get(name.replace(/.*\./, "")), outer);
   };
-  return (
-    message(
-      [...types.values()].find((one) => !one.value),
-      [],
-    ) ?? {}
-  );
+  const outer = [...protoTypes(texts[0] ?? "")].filter(([, type]) => type.isOuter && !type.value);
+  return outer.slice(0, MESSAGES_MAX).map(([name]) => {
+    parts = 0;
+    return [name, message(types.get(name), []) ?? {}];
+  });
 }
 
 /**
- * For the latest version of a subject.
+ * By the name of a Protobuf message. Other schemas have one example, without a name.
  * @param {string} subject
  * @param {number} version
  */
-export async function exampleOf(subject, version) {
+export async function examplesOf(subject, version) {
   const wanted = [{ name: "", subject, version }];
   /** @type {Map<string, SubjectVersion>} */
   const all = new Map();
@@ -210,10 +214,10 @@ export async function exampleOf(subject, version) {
     wanted.push(...found.references);
   }
   const [type, texts] = [all.get("")?.type, [...all.values()].map((one) => one.schema)];
-  if (type === "PROTOBUF") return pretty(stringify(protobufExample(texts.join("\n"))));
+  if (type === "PROTOBUF") return new Map(protobufExamples(texts).map(([name, one]) => [name, pretty(stringify(one))]));
   const value =
     type === "JSON"
       ? jsonExample(new Map([...all].map(([name, one]) => [name, parse(one.schema)])))
       : avroExample(texts.map(parse));
-  return pretty(stringify(value ?? null));
+  return new Map([["", pretty(stringify(value ?? null))]]);
 }

@@ -4,8 +4,9 @@ import { field, formDialog, option, toast } from "../lib/dialog.js";
 import { fill, h, select } from "../lib/dom.js";
 import { counted } from "../lib/format.js";
 import { parse, stringify } from "../lib/json.js";
+import { LABELS } from "../lib/options.js";
 import { notice, progressBar } from "../lib/widgets.js";
-import { INCOMPLETE, request } from "./sources.js";
+import { request } from "./sources.js";
 
 const CSV_HEAD = "partition_id,offset,timestamp,key,key_format,value,value_format,headers,is_aborted";
 
@@ -38,7 +39,7 @@ function csvRow(line, columns) {
 /**
  * The pages go into blobs, which the browser moves to its disk.
  * @param {import("./sources.js").Reading} reading
- * @param {import("./sources.js").Selection} selection
+ * @param {import("./selection.js").Selection} selection
  * @param {string[]} columns
  */
 export async function exportRecords(reading, selection, columns) {
@@ -47,11 +48,12 @@ export async function exportRecords(reading, selection, columns) {
     ["csv", "CSV: as shown, for a spreadsheet"],
   ]);
   const [progress, closing] = [h("div", { class: "progress", role: "status" }), new AbortController()];
-  const incomplete = option(INCOMPLETE, false);
+  const incomplete = option(LABELS.allow_incomplete, false);
   const submit = async () => {
     const isCsv = type.value === "csv";
     /** @param {string} name */
     const asJson = (name) => [name, String(reading.query[name]).replace(/_text$/, "")];
+    /** @type {Query} */
     const query = {
       ...selection.query,
       paged: true,

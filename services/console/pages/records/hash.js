@@ -3,6 +3,7 @@ import { get } from "../lib/api.js";
 import { field, messageOf } from "../lib/dialog.js";
 import { fill, h, select } from "../lib/dom.js";
 import { counted } from "../lib/format.js";
+import { LABELS } from "../lib/options.js";
 import { request } from "./sources.js";
 
 /** @type {[string, string][]} */
@@ -37,5 +38,5 @@ export function hashChoice(target) {
   if (typeof target !== "string") target.addEventListener("change", look);
   fill(hint, "It places the records that have a key and no partition.");
   void look();
-  return { element: field("Hash of keys", input, hint), input };
+  return { element: field(LABELS.key_hash, input, hint), input };
 }

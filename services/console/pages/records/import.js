@@ -1,146 +1,83 @@
-// Writes many records after a preview with their count: those of a file, or those of a search.
+// The dialogs that write many records: those of a file, or those of a selection.
 import { call, endpoint } from "../lib/api.js";
-import { field, formDialog, messageOf, option, toast } from "../lib/dialog.js";
-import { fill, h } from "../lib/dom.js";
+import { field, messageOf, option } from "../lib/dialog.js";
+import { h, select } from "../lib/dom.js";
 import { counted, integer } from "../lib/format.js";
-import { notice, progressBar } from "../lib/widgets.js";
+import { LABELS } from "../lib/options.js";
+import { notice } from "../lib/widgets.js";
 import { hashChoice } from "./hash.js";
-import { partOf } from "./parts.js";
-import { INCOMPLETE, request } from "./sources.js";
-
-const EXPIRED = "Allow expired records";
+import { inUtf8, partOf } from "./parts.js";
+import { request } from "./sources.js";
+import { transferDialog } from "./transfer.js";
 
 /** @typedef {import("./sources.js").Reading} Reading */
-/** @typedef {{count: number, share: number, isLast: boolean, note?: string, warnings?: string[]}} Progress */
-/** @typedef {() => Promise<Progress>} Steps Each call does one part. After a failure, the next call repeats it. */
-
-/**
- * The first submission counts the records, and the second one writes them. Returns whether any were written.
- * @param {string} title
- * @param {[present: string, past: string]} verb
- * @param {Child} controls
- * @param {(isPreview: boolean) => Steps} begin
- */
-async function previewed(title, [verb, done], controls, begin) {
-  const [progress, go] = [h("div", { class: "progress", role: "status" }), h("button", "primary")];
-  const cautions = h("div", "stack tight");
-  let [isClosed, isPreview, count, hasTried] = [false, true, 0, false];
-  /** @type {Steps | null} */
-  let steps = null;
-  const changed = () => {
-    [isPreview, steps] = [true, null];
-    fill(progress);
-    fill(cautions);
-    fill(go, "Preview");
-  };
-  const inputs = h("div", { class: "stack tight", oninput: changed }, controls);
-  /** @param {Steps} next */
-  const run = async (next) => {
-    let note = "";
-    /** @type {Set<string>} */
-    const warnings = new Set();
-    for (;;) {
-      const part = await next();
-      count += part.count;
-      note = part.note || note;
-      for (const warning of part.warnings ?? []) warnings.add(warning);
-      fill(progress, progressBar(part.share), `${isPreview ? "Counted" : done} ${counted(count, "record")}`);
-      if (part.isLast || isClosed) return { note, warnings, isComplete: part.isLast };
-    }
-  };
-  const submit = async () => {
-    if (isPreview || !steps) [steps, count] = [begin(isPreview), 0];
-    inputs.inert = true;
-    hasTried ||= !isPreview;
-    try {
-      const { note, warnings, isComplete } = await run(steps);
-      if (!isPreview) return toast(`${done} ${counted(count, "record")}${isComplete ? "" : " before you canceled"}.`);
-      fill(progress, `The preview found ${counted(count, "record")}. ${note}`);
-      fill(cautions, ...[...warnings].map((warning) => notice("warn", warning)));
-      [isPreview, steps] = [count === 0, null];
-      if (count > 0) fill(go, `${verb} ${counted(count, "record")}`);
-      return false;
-    } catch (error) {
-      if (isPreview) throw error;
-      fill(go, "Continue");
-      throw new Error(
-        `${done} ${integer(count)} before this failure: ${messageOf(error)} Continuing repeats the failed part, which can duplicate its records.`,
-      );
-    } finally {
-      inputs.inert = false;
-    }
-  };
-  changed();
-  await formDialog({ title, body: [inputs, progress, cautions], action: go, submit });
-  isClosed = true;
-  return hasTried;
-}
 
 /** @param {Reading} reading */
 export function importRecords({ topic }) {
   const chooser = h("input", { type: "file", required: true });
-  const [partitions, timestamps] = [option("Keep the partitions", true), option("Keep the timestamps", true)];
-  const plain = option("Allow plain text of encrypted records", false);
-  const expired = option(EXPIRED, false);
-  const [hash, ids] = [hashChoice(topic), option("Keep the schema ids", false)];
-  /** @param {boolean} isPreview */
-  const begin = (isPreview) => {
-    const file = chooser.files?.[0] ?? new Blob();
+  const partitions = select({}, [
+    ["", "As in the file, unless its topic had another number"],
+    ["true", "As in the file"],
+    ["false", "By the keys"],
+  ]);
+  const timestamps = option("Keep the timestamps", true);
+  const [plain, expired] = [option(LABELS.allow_plain_text, false), option(LABELS.allow_expired, false)];
+  const [hash, ids] = [hashChoice(topic), option(LABELS.keep_schema_ids, false)];
+  /** @returns {Promise<import("./transfer.js").Source<import("./parts.js").FilePlace>>} */
+  const open = async () => {
+    const file = await inUtf8(chooser.files?.[0] ?? new Blob());
     // The page offers an import into a protected topic only after it was unlocked.
-    const [path, query] = request({ topic, query: {} }, "records:import", {
-      keep_partitions: partitions.input.checked,
+    const [path, common] = request({ topic, query: {} }, "records:import", {
+      keep_partitions: partitions.value,
       keep_timestamps: timestamps.input.checked,
       key_hash: hash.input.value,
       keep_schema_ids: ids.input.checked,
       allow_protected: true,
       allow_expired: expired.input.checked,
       allow_plain_text: plain.input.checked,
-      dry_run: isPreview,
     });
-    let [place, aborted] = [{ start: 0, line: 1, isInArray: false }, 0];
-    return async () => {
-      try {
-        const { body, next } = await partOf(file, place);
-        /** @type {Partial<RecordImport>} */
-        const answer = body ? await call("POST", path, { query, body }) : {};
-        const { records_count: count = 0, warnings = [] } = answer;
-        query.key_hash = answer.key_hash ?? query.key_hash;
-        query.schema_ids = answer.schema_ids || query.schema_ids;
-        [place, aborted] = [next, aborted + (answer.aborted_count ?? 0)];
-        const note = aborted > 0 ? `It leaves out ${counted(aborted, "aborted record")}.` : "";
-        return { count, share: next.start / file.size, isLast: next.start >= file.size, note, warnings };
-      } catch (error) {
-        const { start, line } = place;
-        throw start === 0 ? error : new Error(`In the part that begins at line ${integer(line)}: ${messageOf(error)}`);
-      }
+    // A dry run registers no schema, so its ids are of no use for a write.
+    let [previewIds, writtenIds, aborted] = ["", "", 0];
+    /** @type {(place: import("./parts.js").FilePlace, more: Query) => Promise<import("./transfer.js").Step<import("./parts.js").FilePlace>>} */
+    const ask = async (place, more) => {
+      const { body, next } = await partOf(file, place);
+      const query = { ...common, ...more, first_line: place.line, schema_ids: more.dry_run ? previewIds : writtenIds };
+      /** @type {RecordImport | null} */
+      const answer =
+        body &&
+        (await call("POST", path, { query, body }).catch((error) => {
+          if (!more.dry_run || place.start === 0) throw error;
+          throw new Error(`In the part that begins at line ${integer(place.line)}: ${messageOf(error)}`);
+        }));
+      common.key_hash = answer?.key_hash ?? common.key_hash;
+      previewIds = answer?.schema_ids ?? previewIds;
+      if (!more.dry_run) writtenIds = answer?.schema_ids ?? writtenIds;
+      aborted = more.dry_run ? aborted + (answer?.aborted_count ?? 0) : 0;
+      const note = aborted > 0 ? `It leaves out ${counted(aborted, "aborted record")}.` : "";
+      return { answer, place, next: next.start < file.size ? next : null, share: next.start / file.size, note };
     };
+    return { first: { start: 0, line: 1, isInArray: false }, ask };
   };
-  const hint = "The JSON lines of an export or of kcat -J, or an array of them.";
-  const controls = [field("File", chooser, hint), partitions.element, timestamps.element, ids.element, hash.element];
-  return previewed(
-    `Import into ${topic}`,
-    ["Import", "Imported"],
-    [...controls, expired.element, plain.element],
-    begin,
-  );
+  const inputs = [
+    field("File", chooser, "The JSON lines of an export or of kcat -J, or an array of them."),
+    h("div", "pair", field("Partitions", partitions), hash.element),
+    h("div", "stack tight", timestamps.element, ids.element, expired.element, plain.element),
+  ];
+  return transferDialog(`Import into ${topic}`, ["Import", "Imported"], inputs, open);
 }
 
 /**
  * @param {Reading} reading
- * @param {import("./sources.js").Selection} selection
+ * @param {import("./selection.js").Selection} selection
  */
 export function sendAll(reading, selection) {
   const target = h("input", { required: true, maxlength: 249, autocomplete: "off" });
   const [partitions, timestamps] = [option("Keep the partitions", false), option("Keep the timestamps", false)];
   const hash = hashChoice(target);
-  const [expired, incomplete] = [option(EXPIRED, false), option(INCOMPLETE, false)];
-  const plain = option("Allow plain text of encrypted records", false);
-  /** @type {Query["cursor"]} Leaves out the records that arrive after the preview. */
-  let previewCursor;
-  /** @param {boolean} isPreview */
-  const begin = (isPreview) => {
-    if (isPreview) previewCursor = undefined;
-    let cursor = previewCursor ?? selection.query.cursor;
+  const [expired, incomplete] = [option(LABELS.allow_expired, false), option(LABELS.allow_incomplete, false)];
+  const plain = option(LABELS.allow_plain_text, false);
+  /** @returns {Promise<import("./transfer.js").Source<string>>} A place is a cursor, which leaves out later records. */
+  const open = async () => {
     let [hidden, trouble] = [0, ""]; // they may come with different parts
     const body = {
       to_topic: target.value,
@@ -149,43 +86,35 @@ export function sendAll(reading, selection) {
       key_hash: hash.input.value,
       keep_partitions: partitions.input.checked,
       keep_timestamps: timestamps.input.checked,
-      dry_run: isPreview,
     };
-    return async () => {
-      const [path, query] = request(reading, "records:copy", {
-        ...selection.query,
-        allow_incomplete: incomplete.input.checked,
-        aborted: null,
-        fields: null,
-        cursor,
-      });
+    const common = { ...selection.query, allow_incomplete: incomplete.input.checked, aborted: null, fields: null };
+    /** @type {(cursor: string, more: Query) => Promise<import("./transfer.js").Step<string>>} */
+    const ask = async (cursor, { dry_run: isDryRun, ...more }) => {
+      const [path, query] = request(reading, "records:copy", { ...common, ...more, cursor });
       /** @type {RecordCopy} */
-      const part = await call("POST", path, { query, body });
-      previewCursor ??= part.first_cursor;
-      cursor = part.cursor;
-      body.key_hash = part.key_hash ?? body.key_hash;
-      hidden ||= Number(part.hidden_offsets);
-      trouble ||= part.decoding_error ?? "";
-      const note = [
-        hidden > 0 ? `Open transactions hide the last ${counted(hidden, "offset")}.` : "",
+      const answer = await call("POST", path, { query, body: { ...body, dry_run: isDryRun } });
+      body.key_hash = answer.key_hash ?? body.key_hash;
+      hidden ||= Number(answer.hidden_offsets);
+      trouble ||= answer.decoding_error ?? "";
+      const notes = [
+        hidden > 0 && `Open transactions hide the last ${counted(hidden, "offset")}.`,
         trouble && `The filter saw only the bytes of some records: ${trouble}`,
-      ]
-        .join(" ")
-        .trim();
-      const share = Number(part.searched_offsets) / Number(part.total_offsets);
-      return { count: part.records_count, share, isLast: cursor === null, note, warnings: part.warnings };
+      ];
+      const share = Number(answer.searched_offsets) / Number(answer.total_offsets);
+      return { answer, place: answer.first_cursor, next: answer.cursor, share, note: notes.filter(Boolean).join(" ") };
     };
+    return { first: "", ask };
   };
   const hint = "The records keep their keys, values and headers, and also stay here. Aborted ones are left out.";
-  const controls = [
+  const options = [partitions, timestamps, expired, incomplete, ...(endpoint.isProxy ? [plain] : [])];
+  const inputs = [
     notice("", selection.description),
-    field("To topic", target, hint),
-    partitions.element,
-    timestamps.element,
-    hash.element,
-    expired.element,
-    incomplete.element,
+    h("div", "pair", field("To topic", target, hint), hash.element),
+    h(
+      "div",
+      "stack tight",
+      options.map((one) => one.element),
+    ),
   ];
-  if (endpoint.isProxy) controls.push(plain.element);
-  return previewed("Send records to another topic", ["Send", "Sent"], controls, begin);
+  return transferDialog("Send records to another topic", ["Send", "Sent"], inputs, open);
 }

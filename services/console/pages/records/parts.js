@@ -23,6 +23,16 @@ function recordEnds(bytes, continuesArray) {
   return ends;
 }
 
+/**
+ * UTF-16, as Windows saves it, cannot be cut at bytes.
+ * @param {Blob} file
+ */
+export async function inUtf8(file) {
+  const mark = new Uint8Array(await file.slice(0, 2).arrayBuffer()).join();
+  const encoding = mark === "255,254" ? "utf-16le" : mark === "254,255" ? "utf-16be" : null;
+  return encoding ? new Blob([new TextDecoder(encoding, { fatal: true }).decode(await file.arrayBuffer())]) : file;
+}
+
 /** @typedef {{start: number, line: number, isInArray: boolean}} FilePlace */
 
 /**

@@ -1,9 +1,9 @@
 // The ways to get records: backwards from the end, forwards from a place, by a search, and live.
 import { ApiError, endpoint, get, queryOf, send } from "../lib/api.js";
 import { parse } from "../lib/json.js";
+import { inPageWords } from "../lib/options.js";
 
 export const PAGE = 50;
-export const INCOMPLETE = "Allow incomplete results";
 
 /**
  * @typedef {object} Reading
@@ -12,7 +12,6 @@ export const INCOMPLETE = "Allow incomplete results";
  * @property {AbortSignal} signal
  */
 /** @typedef {{records: KafkaRecord[], isLast: boolean, progress?: [searched: Int, total: Int], trouble?: string | null}} Batch */
-/** @typedef {{query: Query, description: string}} Selection The filters and the start of a scan. */
 
 /**
  * @param {Pick<Reading, "topic" | "query">} reading
@@ -62,7 +61,7 @@ export async function* backwards(reading) {
 
 /**
  * @param {Reading} reading
- * @param {Query} start A time or an offset; neither: the first record.
+ * @param {Query} start Without an offset, the first record.
  * @returns {AsyncGenerator<Batch>}
  */
 export async function* forwards(reading, start) {
@@ -95,6 +94,23 @@ export async function* matches(reading, search) {
 }
 
 /**
+ * The sums so far, until all is counted.
+ * @param {Reading} reading
+ * @param {Query} selection
+ */
+export async function* counts(reading, selection) {
+  const query = { ...selection, fields: null, allow_incomplete: true };
+  for (let [cursor, count] = ["", 0n]; ;) {
+    /** @type {RecordCount} */
+    const part = await get(...request(reading, "records/count", { ...query, cursor }), reading.signal);
+    count += BigInt(part.records_count);
+    yield { count, share: Number(part.searched_offsets) / Number(part.total_offsets) };
+    if (part.cursor === null) return;
+    cursor = part.cursor;
+  }
+}
+
+/**
  * The server-sent events of a response. EventSource cannot send a login.
  * @param {Response} response
  */
@@ -114,21 +130,21 @@ async function* eventsOf(response) {
 }
 
 /** @typedef {{data: KafkaRecord[], lag: Int, deleted_offsets: Int, decoding_error?: string | null, message: string}} LiveEvent */
-/** @typedef {{records?: KafkaRecord[], skipped?: number, trouble?: string, undecoded?: string | null}} Arrival */
+/** @typedef {{records?: KafkaRecord[], skipped?: number, lag?: number, trouble?: string, undecoded?: string | null}} Arrival */
 
 /**
- * New records, until the signal aborts. Reconnects without a gap, but skips to the end when it is far behind.
+ * New records, until the signal aborts. Reconnects without a gap, but skips to the last records when it is far behind.
  * @param {Reading} reading
  * @param {Query} filter
  * @returns {AsyncGenerator<Arrival>}
  */
 export async function* arrivals(reading, filter) {
   const lagMax = 50_000;
-  let [lastId, tail] = ["", PAGE];
+  let lastId = "";
   while (!reading.signal.aborted) {
     const connection = new AbortController();
     try {
-      const [path, query] = request(reading, "records/live", { ...filter, tail, allow_incomplete: true });
+      const [path, query] = request(reading, "records/live", { ...filter, tail: PAGE, allow_incomplete: true });
       const signal = AbortSignal.any([reading.signal, connection.signal]);
       for await (const event of eventsOf(
         await send("GET", path, { query, signal, headers: lastId ? { "Last-Event-ID": lastId } : {} }),
@@ -136,13 +152,13 @@ export async function* arrivals(reading, filter) {
         lastId = event.id || lastId;
         if (!event.data) continue;
         const data = /** @type {LiveEvent} */ (parse(event.data));
-        if (event.name === "failure") throw new ApiError(400, data.message);
+        if (event.name === "failure") throw new ApiError(400, inPageWords(data.message));
         const isBehind = Number(data.lag) > lagMax;
-        const skipped = Number(data.deleted_offsets) + (isBehind ? Number(data.lag) : 0);
+        const skipped = Number(data.deleted_offsets) + (isBehind ? Number(data.lag) - PAGE : 0);
         if (event.name === "waiting") yield { trouble: data.message };
-        else yield { records: data.data, skipped, undecoded: data.decoding_error };
+        else yield { records: data.data, skipped, lag: Number(data.lag), undecoded: data.decoding_error };
         if (!isBehind) continue;
-        [lastId, tail] = ["", 0];
+        lastId = "";
         break;
       }
       if (lastId === "") continue;

@@ -2,7 +2,7 @@
 import { ApiError, call, v3 } from "../lib/api.js";
 import { confirm, field, formDialog } from "../lib/dialog.js";
 import { h, select } from "../lib/dom.js";
-import { words } from "../lib/format.js";
+import { exact, words } from "../lib/format.js";
 import { table } from "../lib/table.js";
 import { action, badge, emptyState, filterBox, filtered, heading, noMatch } from "../lib/widgets.js";
 
@@ -17,7 +17,7 @@ function choice(names) {
 /** @param {import("../lib/page.js").Page} page */
 async function create(page) {
   const inputs = {
-    principal: h("input", { required: true, placeholder: "User:alice", pattern: ".+:.+" }),
+    principal: h("input", { required: true, placeholder: "User:alice" }),
     host: h("input", { required: true, value: "*" }),
     permission: choice("ALLOW DENY"),
     operation: choice(
@@ -41,7 +41,8 @@ async function create(page) {
     ),
     field("Name", inputs.resource_name, "* stands for all. The name of the cluster is kafka-cluster."),
   ];
-  const submit = () => call("POST", v3("acls"), { body: entry() });
+  /** @param {boolean} cautious */
+  const submit = (cautious) => call("POST", v3("acls"), { query: { cautious }, body: entry() });
   if (await formDialog({ title: "Create ACL", body, action: "Create", submit })) page.refresh();
 }
 
@@ -57,7 +58,8 @@ export function view(page) {
   const remove = async (acl) => {
     const { resource_type, resource_name, pattern_type, principal, host, operation, permission } = acl;
     const query = { resource_type, resource_name, pattern_type, principal, host, operation, permission };
-    const submit = () => call("DELETE", v3("acls"), { query });
+    /** @param {boolean} cautious */
+    const submit = (cautious) => call("DELETE", v3("acls"), { query: { ...query, cautious } });
     if (await confirm("Delete ACL", sentence(acl), "This applies to the next request of each client.", submit))
       page.refresh();
   };
@@ -81,14 +83,14 @@ export function view(page) {
         emptyState("No ACLs", "Only super users have access, unless allow.everyone.if.no.acl.found is true.")
       );
     return table(page, "acls", rows, [
-      { label: "Principal", cell: (row) => row.principal, sort: (row) => row.principal, look: "name" },
+      { label: "Principal", cell: (row) => exact(row.principal), sort: (row) => row.principal, look: "name" },
       { label: "Host", cell: (row) => h("code", "", row.host) },
       { label: "Permission", cell: (row) => badge(words(row.permission), row.permission === "ALLOW" ? "good" : "bad") },
       { label: "Operation", cell: (row) => words(row.operation), sort: (row) => row.operation },
       { label: "Resource", cell: (row) => words(row.resource_type), sort: (row) => row.resource_type },
       {
         label: "Name",
-        cell: (row) => [row.resource_name, row.pattern_type === "PREFIXED" && badge("Prefix")],
+        cell: (row) => [exact(row.resource_name), row.pattern_type === "PREFIXED" && badge("Prefix")],
         sort: (row) => row.resource_name,
         look: "text",
       },

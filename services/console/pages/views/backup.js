@@ -1,9 +1,10 @@
 // The history of the backup, and the restore of a topic from it.
 import { ApiError, call, get, optional, v3 } from "../lib/api.js";
-import { field, formDialog } from "../lib/dialog.js";
+import { field } from "../lib/dialog.js";
 import { fill, h } from "../lib/dom.js";
-import { counted, duration, integer, localTime, size } from "../lib/format.js";
+import { counted, duration, integer, localTime, size, ZONE } from "../lib/format.js";
 import { href } from "../lib/page.js";
+import { previewDialog } from "../lib/preview.js";
 import { table } from "../lib/table.js";
 import {
   action,
@@ -22,7 +23,6 @@ import {
 /** @typedef {import("../lib/page.js").Page} Page */
 
 const RESTORES = "barnabas/v1/backup/restores";
-const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
 const SHOWN_POINTS = 20;
 const SHOWN_RESTORES = 2;
 // Each load lists the object store, which costs money.
@@ -70,40 +70,24 @@ const exists = async (topic) => (await optional(get(v3("topics", topic)))) !== n
 async function restoreDialog(page, topic, at, started) {
   const isTaken = await exists(topic).catch(() => false);
   if (page.signal.aborted) return;
-  const [preview, go] = [h("div", "stack tight"), h("button", "primary", "Preview")];
-  /** @type {string | null} */
-  let previewed = null;
-  const oninput = () => {
-    previewed = null;
-    go.textContent = "Preview";
-    fill(preview);
-  };
   const value = isTaken ? `${topic}-restored` : topic;
-  const name = h("input", { required: true, maxlength: 249, pattern: "[a-zA-Z0-9._\\-]+", value, oninput });
-  const fewer = h("input", { type: "checkbox", oninput });
-  const typed = () => ({ topic, at, as: name.value, fewer_replicas: fewer.checked });
-  const submit = async () => {
-    const wanted = typed();
-    if (JSON.stringify(wanted) === previewed) return call("POST", RESTORES, { body: wanted });
-    const plan = await dryRun(wanted, preview);
-    if (JSON.stringify(wanted) !== JSON.stringify(typed())) {
-      oninput();
-      return false;
-    }
-    previewed = JSON.stringify(wanted);
-    go.textContent = plan.problems.length > 0 ? "Restore anyway" : "Restore";
-    fill(preview, report(plan));
-    return false;
+  const name = h("input", { required: true, maxlength: 249, pattern: "[a-zA-Z0-9._\\-]+", value });
+  const fewer = h("input", { type: "checkbox" });
+  /** @param {HTMLElement} output */
+  const preview = async (output) => {
+    const wanted = { topic, at, as: name.value, fewer_replicas: fewer.checked };
+    const plan = await dryRun(wanted, output);
+    const run = () => call("POST", RESTORES, { body: wanted });
+    return { content: report(plan), label: plan.problems.length > 0 ? "Restore anyway" : "Restore", run };
   };
   const hint = "With another name, the original topic and its groups stay as they are.";
-  const body = [
+  const inputs = [
     h("p", "subject", topic),
     h("p", "", `As it was at ${exactTime(at)}. The records keep their offsets. Any later ones do not return.`),
     field("Restore as", name, hint),
-    h("label", "check", fewer, "Accept fewer replicas if brokers are missing (--fewer-replicas)"),
-    preview,
+    h("label", "check", fewer, "Accept fewer replicas if brokers are missing"),
   ];
-  if (await formDialog({ title: "Restore topic", body, action: go, submit, isWide: true })) started();
+  if (await previewDialog({ title: "Restore topic", inputs, preview })) started();
 }
 
 /** @param {Restore} restore */
@@ -130,7 +114,7 @@ function restoreCard(restore) {
 }
 
 /**
- * A part that is hidden while there is no restore, or if the user may not see them.
+ * A part that is empty while there is no restore, or if the user may not see them.
  * @param {Page} page
  */
 function restoresPart(page) {
@@ -147,7 +131,7 @@ function restoresPart(page) {
   };
   /** @param {Restore[]} restores */
   const show = (restores) => {
-    part.hidden = restores.length === 0;
+    if (restores.length === 0) return null;
     const earlier = restores.slice(SHOWN_RESTORES).filter((one) => one.state !== "RUNNING");
     const failed = earlier.filter((one) => one.state === "FAILED").length;
     const summary = `${counted(earlier.length, "earlier restore")}${failed > 0 ? `, ${failed} failed` : ""}`;
@@ -158,9 +142,7 @@ function restoresPart(page) {
         h("details", "", h("summary", "", summary), h("div", "stack tight", earlier.map(restoreCard))),
     );
   };
-  const part = page.part(load, show, 1);
-  part.hidden = true;
-  return part;
+  return page.part(load, show, 1);
 }
 
 /**

@@ -1,7 +1,7 @@
 // The clients that are connected to this node or proxy.
 import { ApiError, endpoint, own } from "../lib/api.js";
 import { h } from "../lib/dom.js";
-import { integer, size, sum, UNKNOWN } from "../lib/format.js";
+import { integer, NONE, size, sum } from "../lib/format.js";
 import { href } from "../lib/page.js";
 import { table } from "../lib/table.js";
 import { checkBox, emptyState, filterBox, filtered, heading, noMatch, time } from "../lib/widgets.js";
@@ -17,11 +17,11 @@ function clientsOf(connections) {
   const clients = new Map();
   for (const one of connections) {
     const names = {
-      id: one.client_id || UNKNOWN,
-      software: one.software_name || UNKNOWN,
+      id: one.client_id || NONE,
+      software: one.software_name || NONE,
       version: one.software_version ?? "",
       host: one.host ?? one.client?.replace(/:\d+$/, "") ?? "",
-      principal: one.principal || UNKNOWN,
+      principal: one.principal || NONE,
       listener: one.listener ?? one.cluster ?? "",
     };
     const key = JSON.stringify(names);
@@ -74,7 +74,7 @@ export function view(page) {
       {
         label: "Client",
         cell: (row) => [
-          row.id === UNKNOWN ? row.id : h("a", { href: href(["timeline"], { client: row.id }) }, row.id),
+          row.id === NONE ? row.id : h("a", { href: href(["timeline"], { client: row.id }) }, row.id),
           h("div", "muted", row.principal),
         ],
         sort: (row) => row.id,

@@ -85,7 +85,7 @@ function show({ data, unchecked, omitted_count: omitted, observing_node_ids: nod
   return [
     data.map(card),
     unchecked.map(({ subject, reason }) => notice("warn", `The ${subject} could not be checked. ${reason}`)),
-    data.length === 0 && emptyState("No findings", subjects),
+    data.length === 0 && emptyState(unchecked.length > 0 ? "No findings in the rest" : "No findings", subjects),
     omitted > 0 && notice("", `${counted(omitted, "more finding")} of the same kinds will show when these are cured.`),
     h(
       "p",

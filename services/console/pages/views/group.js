@@ -1,11 +1,12 @@
 // One group: its lag, offsets, members and rebalances.
-import { call, own } from "../lib/api.js";
+import { call, optional, own } from "../lib/api.js";
 import { copyButton } from "../lib/copy.js";
-import { confirm, field, formDialog, toast } from "../lib/dialog.js";
-import { fill, h, select } from "../lib/dom.js";
-import { counted, integer, partitionList, UNKNOWN, words } from "../lib/format.js";
+import { confirm } from "../lib/dialog.js";
+import { fill, h } from "../lib/dom.js";
+import { counted, integer, NONE, partitionList, words } from "../lib/format.js";
 import { href } from "../lib/page.js";
 import { historyPlots } from "../lib/plot.js";
+import { resetOffsets } from "../lib/reset.js";
 import { table } from "../lib/table.js";
 import {
   action,
@@ -25,91 +26,6 @@ import {
 
 /**
  * @param {Page} page
- * @param {OffsetChange[]} changes
- */
-function previewTable(page, changes) {
-  /** @param {OffsetChange} change */
-  const effect = ({ previous_offset: before, offset }) => {
-    if (before === null || offset === null) return UNKNOWN;
-    const step = BigInt(offset) - BigInt(before);
-    return step === 0n ? "None" : step > 0n ? `Skips ${integer(step)}` : `Reads ${integer(-step)} again`;
-  };
-  return table(page, "preview", changes, [
-    { label: "Topic", cell: (row) => row.topic_name, look: "name" },
-    { label: "Partition", cell: (row) => String(row.partition_id), look: "number" },
-    { label: "Now", cell: (row) => integer(row.previous_offset), look: "number" },
-    { label: "Afterwards", cell: (row) => integer(row.offset), look: "number" },
-    { label: "Effect", cell: effect },
-  ]);
-}
-
-/**
- * The first submission shows what would change, and the second one changes it.
- * @param {Page} page
- * @param {GroupDetails} group
- */
-async function reset(page, group) {
-  const topic = select({}, [["", "All topics of the group"], ...group.topics]);
-  const partition = h("input", { type: "number", min: 0, placeholder: "All" });
-  const target = select({}, [
-    ["EARLIEST", "The start"],
-    ["LATEST", "The end"],
-    ["to_time", "A time"],
-    ["to_offset", "An offset"],
-    ["shift_by", "The offset plus or minus"],
-  ]);
-  const value = h("input", { required: true });
-  const [preview, go] = [h("div", "preview"), h("button")];
-  /** @param {Event} [event] */
-  const changed = (event) => {
-    if (event?.target === target) value.value = "";
-    partition.disabled = topic.value === "";
-    value.disabled = /^[A-Z]+$/.test(target.value);
-    value.type = target.value === "to_time" ? "datetime-local" : "text";
-    value.step = "1";
-    value.pattern = target.value === "shift_by" ? "[+\\-]?\\d{1,18}" : "\\d{1,19}";
-    fill(preview);
-    fill(go, "Preview").className = "primary";
-  };
-  const request = () => {
-    const partitions = partition.value === "" ? undefined : [partition.valueAsNumber];
-    const topics = topic.value === "" ? undefined : [{ topic_name: topic.value, partitions }];
-    if (value.disabled) return { topics, to: target.value };
-    return {
-      topics,
-      [target.value]: target.value === "to_time" ? new Date(value.value).getTime() : BigInt(value.value),
-    };
-  };
-  const submit = async () => {
-    const [asked, isPreview] = [request(), !preview.hasChildNodes()];
-    inputs.inert = true;
-    /** @type {List<OffsetChange>} */
-    const { data } = await call("POST", own("groups", group.group_id, "offsets:reset"), {
-      body: { ...asked, dry_run: isPreview },
-    }).finally(() => {
-      inputs.inert = false;
-    });
-    if (!isPreview) return toast(`The offsets of ${counted(data.length, "partition")} were reset.`);
-    fill(preview, previewTable(page, data));
-    fill(go, "Reset offsets").className = "danger";
-    return false;
-  };
-  const inputs = h(
-    "div",
-    { class: "pair", oninput: changed },
-    field("Topic", topic),
-    field("Partition", partition),
-    field("Reset to", target),
-    field("Value", value),
-  );
-  changed();
-  const busy = group.members_count > 0 && notice("warn", "The group has members. Stop them before the reset.");
-  if (await formDialog({ title: "Reset offsets", body: [busy, inputs, preview], action: go, submit, isWide: true }))
-    page.refresh();
-}
-
-/**
- * @param {Page} page
  * @param {GroupDetails} group
  */
 function offsets(page, group) {
@@ -125,14 +41,14 @@ function offsets(page, group) {
   }
   /** @param {GroupDetails["offsets"][0]} row */
   const next = ({ topic_name: topic, partition_id: partition, offset, latest_offset: end }) => {
-    if (offset === null) return UNKNOWN;
+    if (offset === null) return NONE;
     if (end !== null && BigInt(offset) > BigInt(end)) return badge(`${integer(offset)}, beyond the end`, "warn");
     return h("a", { href: href(["topics", topic], { start: "offset", at: offset, partition }) }, integer(offset));
   };
   return table(page, "offsets", group.offsets, [
     { label: "Topic", cell: (row) => h("a", { href: href(["topics", row.topic_name]) }, row.topic_name), look: "name" },
     { label: "Partition", cell: (row) => String(row.partition_id) },
-    { label: "Client", cell: (row) => owners.get(partitionList([row]))?.join(", ") ?? UNKNOWN, look: "text" },
+    { label: "Client", cell: (row) => owners.get(partitionList([row]))?.join(", ") ?? NONE, look: "text" },
     { label: "Offset", cell: next, look: "number" },
     { label: "End offset", cell: (row) => integer(row.latest_offset), look: "number" },
     { label: "Lag", cell: (row) => lag(row.lag), sort: (row) => row.lag, look: "number" },
@@ -144,7 +60,9 @@ function offsets(page, group) {
  * @param {Page} page
  * @param {GroupDetails} group
  */
-function members(page, { members: rows }) {
+function members(page, { members: rows, state }) {
+  const isShared = state === "STABLE" && rows.some((row) => row.assignment.length > 0);
+  const idle = isShared ? "None, because other members have them all" : "None";
   if (rows.length === 0)
     return emptyState("No members", "Without members, the offsets can be reset and the group can be deleted.");
   return table(page, "members", rows, [
@@ -155,7 +73,7 @@ function members(page, { members: rows }) {
       cell: (row) => h("code", "muted", row.member_id, row.instance_id !== null && ` (instance ${row.instance_id})`),
       look: "text",
     },
-    { label: "Partitions", cell: (row) => partitionList(row.assignment) || UNKNOWN, look: "text" },
+    { label: "Partitions", cell: (row) => partitionList(row.assignment) || idle, look: "text" },
   ]);
 }
 
@@ -167,7 +85,7 @@ function rebalances(page, group) {
   const source = `These are from samples, which miss short visits. Only the coordinator, broker ${group.coordinator_id}, knows the reasons: see its console or its log.`;
   const list = table(page, "rebalances", group.rebalances, [
     { label: "Time", cell: (row) => time(row.time) },
-    { label: "Client", cell: (row) => (row.host === null ? UNKNOWN : `${row.client_id} at ${row.host}`), look: "text" },
+    { label: "Client", cell: (row) => (row.host === null ? NONE : `${row.client_id} at ${row.host}`), look: "text" },
     { label: "Cause", cell: (row) => row.reason, look: "text" },
   ]);
   return [
@@ -196,6 +114,49 @@ function unreadTopics(group) {
   );
 }
 
+/** @param {GroupDetails} group */
+function lagNotices({ waits_for: held, lag_without_offset: uncommitted }) {
+  if (held === null) return notice("warn", "An open transaction holds back consumers with read_committed.");
+  const byProducer = Map.groupBy(held, (one) => String(one.producer_id));
+  if (held.length > 0)
+    return [...byProducer.values()].map((partitions) => {
+      const { transactional_id: id = null, is_hanging: hangs } = partitions[0] ?? {};
+      const name = id === null ? `${hangs ? "a hanging" : "an open"} transaction` : `the open transaction ${id}`;
+      const link = h("a", { href: href(["transactions"], { filter: id, open: 1 }) }, name);
+      return notice("warn", "Consumers with read_committed wait behind ", link, `, in ${partitionList(partitions)}.`);
+    });
+  return (
+    Number(uncommitted) > 0 &&
+    notice(
+      "warn",
+      `The lag includes ${counted(uncommitted, "offset")} of partitions in which the group has no `,
+      "committed offset within the log. A consumer that begins at the end skips them.",
+    )
+  );
+}
+
+/**
+ * Java's consumer commits the end at which it begins, so no lag shows what it has skipped.
+ * @param {Page} page
+ * @param {string} id
+ */
+function skippedRecords(page, id) {
+  const load = async () => {
+    /** @type {Timeline | null} */
+    const timeline = await optional(page.get(own("timeline"), { group_id: id }));
+    return [...new Set(timeline?.data.filter((line) => line.skips_records).map((line) => line.topic_name))];
+  };
+  /** @param {(string | null)[]} topics */
+  const show = (topics) =>
+    topics.length > 0 &&
+    notice(
+      "",
+      `A member found no committed offset, and began at the end of ${topics.join(", ")}. To read the earlier records, `,
+      "reset the offsets, or give a new group auto.offset.reset=earliest.",
+    );
+  return page.part(load, show, 15);
+}
+
 /** @param {Page} page */
 export function view(page) {
   const id = page.path[1] ?? "";
@@ -219,26 +180,22 @@ export function view(page) {
     if (!latest)
       fill(
         actions,
-        action("groups", "Reset offsets", () => reset(page, latest)),
+        action("groups", "Reset offsets", () => resetOffsets(page, latest)),
         action("groups", "Delete", remove, "risky"),
       );
     latest = group;
+    const hasOffsets = group.offsets.length > 0;
     return [
       stats(
         ["State", stateBadge(group.state)],
         ["Type", [words(group.type), group.assignor && h("small", "muted aside", group.assignor)]],
         ["Members", integer(group.members_count)],
-        ["Lag", lag(group.lag)],
-        ["Oldest unread", lagTime(group.lag_ms)],
-        ["Catch-up time", lagTime(group.catch_up_ms)],
+        ["Lag", hasOffsets ? lag(group.lag) : NONE],
+        ["Oldest unread", hasOffsets ? lagTime(group.lag_ms) : NONE],
+        ["Catch-up time", hasOffsets ? lagTime(group.catch_up_ms) : NONE],
         ["Coordinator", `Broker ${group.coordinator_id}`],
       ),
-      Number(group.lag_without_offset) > 0 &&
-        notice(
-          "warn",
-          `The lag includes ${counted(group.lag_without_offset, "offset")} of partitions in which the group has no `,
-          "committed offset within the log. A consumer that begins at the end skips them.",
-        ),
+      lagNotices(group),
       unreadTopics(group),
       plots,
       h(
@@ -256,6 +213,7 @@ export function view(page) {
       actions,
       beside: [copyButton("name", () => id), h("a", { href: href(["timeline"], { group: id }) }, "Timeline")],
     }),
+    skippedRecords(page, id),
     page.part(() => page.get(own("groups", id)), show),
   ];
 }

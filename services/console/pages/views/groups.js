@@ -1,7 +1,7 @@
 // The list of groups of all types.
 import { own } from "../lib/api.js";
 import { h } from "../lib/dom.js";
-import { integer, words } from "../lib/format.js";
+import { integer, NONE, words } from "../lib/format.js";
 import { href } from "../lib/page.js";
 import { table, wantedRows } from "../lib/table.js";
 import { emptyState, filterBox, heading, lag, lagTime, noMatch, stateBadge } from "../lib/widgets.js";
@@ -30,8 +30,18 @@ export function view(page) {
       { label: "State", cell: (row) => stateBadge(row.state), sort: (row) => row.state },
       { label: "Topics", cell: topicsOf, look: "text" },
       { label: "Members", cell: (row) => integer(row.members_count), sort: (row) => row.members_count, look: "number" },
-      { label: "Lag", cell: (row) => lag(row.lag, row.lag_without_offset), sort: (row) => row.lag, look: "number" },
-      { label: "Oldest unread", cell: (row) => lagTime(row.lag_ms), sort: (row) => row.lag_ms, look: "number" },
+      {
+        label: "Lag",
+        cell: (row) => (row.topics.length > 0 ? lag(row.lag, row.lag_without_offset) : NONE),
+        sort: (row) => row.lag,
+        look: "number",
+      },
+      {
+        label: "Oldest unread",
+        cell: (row) => (row.topics.length > 0 ? lagTime(row.lag_ms) : NONE),
+        sort: (row) => row.lag_ms,
+        look: "number",
+      },
     ];
     return h("div", "cards", table(page, "groups", data, columns, total));
   };

@@ -2,7 +2,7 @@
 import { call, queryText } from "../lib/api.js";
 import { field, formDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
-import { integer, UNKNOWN, words } from "../lib/format.js";
+import { integer, NONE, words } from "../lib/format.js";
 import { table } from "../lib/table.js";
 import { action, badge, emptyState, heading, section, time } from "../lib/widgets.js";
 import { switches } from "../proxy/switch.js";
@@ -68,7 +68,7 @@ export function view(page) {
         cell: (row) => [row.api || row.event, h("div", "muted", `${row.resource} ${row.name}`)],
         look: "text",
       },
-      { label: "Rule", cell: (row) => [row.rule || UNKNOWN, h("div", "muted", row.detail)], look: "text" },
+      { label: "Rule", cell: (row) => [row.rule || NONE, h("div", "muted", row.detail)], look: "text" },
       { label: "Count", cell: (row) => integer(row.count), sort: (row) => row.count, look: "number" },
     ]);
   };

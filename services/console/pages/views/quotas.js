@@ -2,7 +2,7 @@
 import { call, own } from "../lib/api.js";
 import { confirm, field, formDialog } from "../lib/dialog.js";
 import { h, select } from "../lib/dom.js";
-import { size } from "../lib/format.js";
+import { exact, size } from "../lib/format.js";
 import { table } from "../lib/table.js";
 import { action, emptyState, heading } from "../lib/widgets.js";
 
@@ -19,7 +19,7 @@ const KEYS = [
 /** @param {Quota["entity"]} entity */
 function entityText(entity) {
   return Object.entries(entity)
-    .map(([type, name]) => (name === null ? `Each ${type} (default)` : `${type} ${name}`))
+    .map(([type, name]) => (name === null ? `Each ${type} (default)` : `${type} ${exact(name)}`))
     .join(", ");
 }
 
@@ -41,7 +41,10 @@ export function view(page) {
     ];
     const entity = () => known?.entity ?? { [type.value]: name.value || null };
     const submit = () =>
-      call("PATCH", own("quotas"), { body: { entity: entity(), values: { [key.value]: value.value } } });
+      call("PATCH", own("quotas"), {
+        query: { only_new: !known },
+        body: { entity: entity(), values: { [key.value]: value.value.trim() } },
+      });
     if (await formDialog({ title: "Set quota", body, action: "Save", submit })) page.refresh();
   };
   /** @param {Row} row */

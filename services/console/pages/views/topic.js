@@ -39,6 +39,7 @@ async function addPartitions(page, { topic_name: name, partitions_count: count }
       body: field("New number of partitions", input, hint),
       action: "Add",
       submit,
+      isDestructive: true,
     })
   )
     page.refresh();
@@ -52,7 +53,9 @@ function partitions(page, topic) {
   /** @param {PartitionSummary} row */
   const replicas = (row) =>
     row.replicas.map((id) =>
-      row.in_sync_replicas.includes(id) ? badge(String(id)) : badge(`${id} not in sync`, "warn"),
+      row.leader_id !== null && row.in_sync_replicas.includes(id)
+        ? badge(String(id))
+        : badge(`${id} not in sync`, "warn"),
     );
   /** @param {PartitionSummary} row */
   const link = ({ partition_id: partition }) =>
@@ -107,13 +110,13 @@ function groups(page, { groups: rows }) {
  * @param {string} name
  * @param {NodeReport} report
  */
-function replication(page, name, { nodes, changes }) {
+function replication(page, name, report) {
   const open = () => {
     const input = h("input", {
       type: "number",
       required: true,
       min: 1,
-      max: nodes.filter((one) => one.is_broker).length,
+      max: report.nodes.filter((one) => one.is_broker).length,
     });
     const fields = () => ({ replication_factor: input.valueAsNumber });
     return planDialog(
@@ -124,8 +127,7 @@ function replication(page, name, { nodes, changes }) {
       fields,
     );
   };
-  const ofTopic = changes.filter((one) => one.topic_name === name);
-  return [h("div", "toolbar", action("nodes", "Set replicas", open)), runningChanges(page, ofTopic)];
+  return [h("div", "toolbar", action("nodes", "Set replicas", open)), runningChanges(page, report, name)];
 }
 
 /** @param {TopicDetails} topic */
@@ -134,6 +136,7 @@ function summary(topic) {
     ({ last_stable_offset: stable, latest_offset: end }) =>
       stable !== null && end !== null && BigInt(stable) < BigInt(end),
   );
+  const offline = topic.partitions.filter((one) => one.leader_id === null).map((one) => one.partition_id);
   const open = h("a", { href: href(["transactions"], { open: 1 }) }, "Show open transactions");
   return [
     stats(
@@ -143,6 +146,8 @@ function summary(topic) {
       ["Size", size(topic.size_bytes)],
       ["Groups", integer(topic.groups?.length ?? null)],
     ),
+    topic.offline_count > 0 &&
+      notice("bad", `Without a leader, and so neither readable nor writable: partition ${offline.join(", ")}.`),
     held.length > 0 &&
       notice("", `An open transaction hides the newest records of ${counted(held.length, "partition")}. `, open),
   ];
@@ -169,25 +174,26 @@ function unlock(name, content) {
 export function view(page) {
   const [, name = "", tab = "records"] = page.path;
   const browser = tab === "records" ? new RecordBrowser(page, name) : null;
+  /** @type {() => Promise<TopicDetails>} */
+  const current = () => page.get(own("topics", name));
   const empty = async () => {
-    const submit = () => call("DELETE", own("topics", name, "records"));
-    if (!(await confirm("Empty topic", name, "All its records are deleted. The topic and its settings stay.", submit)))
-      return;
-    toast("The topic is empty.");
+    const topic = await current();
+    const unknown = topic.partitions.find((one) => one.latest_offset === null);
+    if (unknown) throw new Error(`The end of partition ${unknown.partition_id} is not known now.`);
+    const query = { topic_id: topic.topic_id, end_offsets: topic.partitions.map((one) => one.latest_offset).join(",") };
+    const submit = () => call("DELETE", own("topics", name, "records"), { query });
+    const consequence = `Its ${counted(topic.offsets_count ?? 0, "offset")} up to now are deleted. Records that arrive from now on, the topic and its settings stay.`;
+    if (!(await confirm("Empty topic", name, consequence, submit))) return;
+    toast("The records are deleted.");
     page.refresh();
     browser?.restart();
   };
+  let shownId = "";
   const remove = async () => {
-    const submit = () => call("DELETE", v3("topics", name));
-    if (
-      await confirm(
-        "Delete topic",
-        name,
-        "Its records, its settings and the offsets of its groups are deleted.",
-        submit,
-      )
-    )
-      location.hash = href(["topics"]);
+    const query = { topic_id: shownId };
+    const submit = () => call("DELETE", v3("topics", name), { query });
+    const consequence = "Its records, its settings and the offsets of its groups are deleted.";
+    if (await confirm("Delete topic", name, consequence, submit)) location.hash = href(["topics"]);
   };
   const details = h("div", "stack");
   const rest = h(
@@ -232,8 +238,8 @@ export function view(page) {
     return notice("", `This topic has ${content}, so it is protected. `, action("topics", "Unlock", open, "quiet"));
   };
   const load = async () => {
-    /** @type {TopicDetails} */
-    const topic = await page.get(own("topics", name)).catch((error) => {
+    const topic = await current().catch((error) => {
+      if (error.status === 404) shownId = "none";
       rest.hidden = actions.hidden = error.status === 404 || error.status === 403;
       throw error;
     });
@@ -243,6 +249,8 @@ export function view(page) {
   /** @param {TopicDetails} topic */
   const show = (topic) => {
     browser?.setPartitions(topic.partitions_count);
+    if (shownId !== "" && shownId !== topic.topic_id) browser?.restart(); // it was created again
+    shownId = topic.topic_id;
     if (tab === "partitions" || tab === "groups")
       redraw(details, (tab === "groups" ? groups : partitions)(page, topic));
     return [summary(topic), protection(topic), encryptionNotice(topic)];

@@ -2,7 +2,7 @@
 import { call, own, v3 } from "../lib/api.js";
 import { field, formDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
-import { integer, size, sum, UNKNOWN } from "../lib/format.js";
+import { integer, NONE, size, sum, UNKNOWN } from "../lib/format.js";
 import { href } from "../lib/page.js";
 import { table, wantedRows } from "../lib/table.js";
 import { action, badge, checkBox, emptyState, filterBox, heading, lag, noMatch } from "../lib/widgets.js";
@@ -92,7 +92,10 @@ export function view(page) {
       { label: "Size", cell: (row) => size(row.size_bytes), sort: (row) => row.size_bytes, look: "number" },
       {
         label: "Lag",
-        cell: (row) => lag(lagOf(row), sum(row.groups?.map((group) => group.lag_without_offset) ?? [])),
+        cell: (row) =>
+          row.groups?.length === 0
+            ? NONE
+            : lag(lagOf(row), sum(row.groups?.map((group) => group.lag_without_offset) ?? [])),
         sort: lagOf,
         look: "number",
       },

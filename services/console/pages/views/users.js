@@ -2,6 +2,7 @@
 import { call, own } from "../lib/api.js";
 import { confirm, field, formDialog, toast } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { exact } from "../lib/format.js";
 import { table } from "../lib/table.js";
 import { action, badge, emptyState, filterBox, heading, noMatch } from "../lib/widgets.js";
 
@@ -11,27 +12,32 @@ export function view(page) {
   const setPassword = async (known) => {
     const name = h("input", { required: true, value: known, disabled: known !== undefined, autocomplete: "off" });
     const password = h("input", { type: "password", required: true, autocomplete: "new-password" });
-    const body = [
-      field("Name", name),
-      field("Password", password, "For SCRAM-SHA-256 and SCRAM-SHA-512. It replaces an earlier password of this user."),
-    ];
-    const submit = () => call("PUT", own("users", name.value), { body: { password: password.value } });
+    const body = [field("Name", name), field("Password", password, "For SCRAM-SHA-256 and SCRAM-SHA-512.")];
+    /** @param {boolean} cautious */
+    const submit = (cautious) =>
+      call("PUT", own("users", known ?? name.value), {
+        query: { only_new: !known, cautious },
+        body: { password: password.value },
+      });
     if (!(await formDialog({ title: known ? "Change password" : "Create user", body, action: "Save", submit }))) return;
     toast("The password is set.");
     page.refresh();
   };
   /** @param {string} name */
   const remove = async (name) => {
-    const submit = () => call("DELETE", own("users", name));
-    if (await confirm("Delete user", name, "The user can no longer log in. Its ACLs and quotas stay.", submit))
-      page.refresh();
+    /** @param {boolean} cautious */
+    const submit = (cautious) => call("DELETE", own("users", name), { query: { cautious } });
+    const consequence =
+      "The user can no longer log in. Clients that are connected go on until they connect or log in again; a Deny " +
+      "in the ACLs stops them at once. Its ACLs and quotas stay.";
+    if (await confirm("Delete user", name, consequence, submit)) page.refresh();
   };
   /** @param {List<User>} list */
   const show = ({ data }) => {
     if (data.length === 0)
       return noMatch(page) || emptyState("No users", "Create one to let a client log in at a listener with SCRAM.");
     return table(page, "users", data, [
-      { label: "Name", cell: (row) => row.user_name, look: "name" },
+      { label: "Name", cell: (row) => exact(row.user_name), look: "name" },
       { label: "Mechanisms", cell: (row) => row.credentials.map((one) => badge(one.mechanism)) },
       {
         label: "",
