@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "broker/cluster/peers.h"
+#include "broker/configs/acl_settings.h"
 #include "broker/configs/component_settings.h"
 #include "common/contains.h"
 #include "common/logging.h"
@@ -15,7 +16,6 @@
 #include "node/own_backup.h"
 #include "node/own_node.h"
 #include "node/test_controls/kept_endpoint.h"
-#include "security/acl/acl_authorizer.h"
 #include "services/admin/api.h"
 #include "services/admin/cluster/sampling/watch.h"
 #include "services/backup/restores.h"
@@ -140,6 +140,7 @@ Result<void, std::string> HttpServices::open_admin() {
   const Node& node = parts_.node;
   start_.outage = [&node] { return node.parts().quorum_contact.outage(); };
   const auto backup = own_backup(node);
+  const auto acls = broker::acl_settings(layers->fixed()).value_or(std::nullopt);
   auto logins = services::login_of(node.parts().environment.broker_security.get(), "The brokers");
   std::ranges::move(
       services::login_of(node.parts().environment.controller_security.get(), "At the controllers, the nodes"),
@@ -157,8 +158,7 @@ Result<void, std::string> HttpServices::open_admin() {
       .backup = backup,
       .restores = backup ? std::make_shared<services::Restores>(backup) : nullptr,
       .logins = std::move(logins),
-      .super_users =
-          security::read_super_users(layers->text("super.users")).value_or(security::Principals())});
+      .super_users = acls ? acls->super_users : security::Principals()});
 
   http::ServerOptions options = admin_options(*layers, parts_.listeners);
   if (options.listeners.empty()) return {};
