@@ -206,7 +206,7 @@ struct ImportPlace {
   std::string key_hash = "auto", schema_ids = {}, write_id = {};
 
   std::string to_string() const {
-    return concat(records_before, ':', records, ':', key_hash, ':', schema_ids, ':', write_id);
+    return concat(key_hash, ':', schema_ids, ':', write_id, ':', records_before, ':', records);
   }
 };
 
@@ -218,7 +218,7 @@ ImportPlace first_place(const tools::Options& options) {
     if (!found) options.refuse("--continue needs the place that a failed import has printed.");
     return found.value_or(0);
   };
-  return {number(0), number(1), parts[2], parts[3], parts[4]};
+  return {number(3), number(4), parts[0], parts[1], parts[2]};
 }
 
 std::string import_target(const tools::Options& options, bool is_dry_run) {

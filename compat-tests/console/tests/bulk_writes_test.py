@@ -65,7 +65,7 @@ def test_lost_answers_duplicate_nothing(service, page, name):
     assert_once(service, name, numbered())
 
 
-def test_a_copy_goes_on_after_a_lost_answer_and_a_new_rule_of_the_topic(service, page, name):
+def test_a_new_rule_of_the_topic_gives_a_copy_a_new_preview_of_its_rest(service, page, name):
     records = numbered(6000)
     for topic in (name, f"{name}-copy"):
         create(service, topic, 3)
@@ -79,13 +79,13 @@ def test_a_copy_goes_on_after_a_lost_answer_and_a_new_rule_of_the_topic(service,
     for _ in service.addresses:
         wait("it compacts",
              lambda: "compact" in service.tool("configs", "--describe", "--topic", f"{name}-copy"))
-    lose_answers(page, "records:copy")
     page.confirm("Send 6,001 records")
-    expect(problem(page)).to_contain_text("no key")
-    written = len(contents(service, f"{name}-copy", 3))
-    expect(problem(page)).to_contain_text(f"Sent {written:,} records of 6,001.")
-    page.confirm("Skip refused records and continue")
-    expect(page.dialog).to_contain_text("Sent 6,000 records.")
+    expect(problem(page)).to_contain_text("This is a new preview.")
+    expect(page.dialog.locator("pre")).to_contain_text("has no key")
+    rest = 6000 - len(contents(service, f"{name}-copy", 3))
+    lose_answers(page, "records:copy")
+    page.confirm(f"Skip 1 and send {rest:,} records")
+    expect(page.get_by_text("Sent 6,000 records.")).to_be_visible()
     assert_once(service, f"{name}-copy", records)
 
 
@@ -128,7 +128,7 @@ def test_an_import_outlasts_the_death_of_a_leader(new_service, open_tab, name):
 
     def kill_midway():
         wait("it has begun", lambda: consumer.get_watermark_offsets(TopicPartition(name, 0), 30)[1], pause=0)
-        service.brokers[0].kill()
+        service.brokers.pop(0).kill()
     with ThreadPoolExecutor() as pool:
         killed = pool.submit(kill_midway)
         page.confirm("Import 100,000 records")

@@ -9,7 +9,7 @@ from harness.records import batch_of
 from harness.rest import ask, call, cluster_url, own_url
 from harness.waiting import wait
 
-SETTINGS = SMALL
+SETTINGS = {**SMALL, "transaction.partition.verification.enable": "false"}
 pytestmark = pytest.mark.not_on(separate="the console sees no difference to `three`")
 
 

@@ -12,7 +12,7 @@ from playwright.sync_api import expect
 
 from console.stage import SMALL, found, problem
 from harness.layouts import AUTHORIZER
-from harness.rest import ask, call, own_url
+from harness.rest import ask, call, cluster_url, own_url
 from harness.waiting import wait
 
 SETTINGS = {**SMALL, **AUTHORIZER, "super.users": "User:admin;User:ANONYMOUS"}
@@ -78,16 +78,16 @@ def test_creating_a_user_keeps_the_password_of_an_existing_one(service, endpoint
         page.confirm("Save")
         expect(problem(page)).to_contain_text(advice)
     assert changes == [409, 400, 400]
-    assert [one.user for one in AdminClient(service.of_librdkafka()).describe_user_scram_credentials()
-            .result(30).values()] == ["carol"]
+    admin = AdminClient(service.of_librdkafka())
+    assert list(admin.describe_user_scram_credentials().result(30)) == ["carol"]
     page.confirm("Cancel")
     page.button("Delete carol").click()
     expect(page.dialog).to_contain_text("Clients that are connected go on")
 
 
 def test_a_change_that_can_cut_off_the_brokers_warns_first(service, endpoint, page):
-    broker = f"{own_url(endpoint)}/brokers/1/configs"
-    status, answer = ask("PATCH", f"{broker}?cautious=true", {"configs": {"max.connections": "1"}})
+    setting = f"{cluster_url(endpoint)}/broker-configs/max.connections"
+    status, answer = ask("PUT", f"{setting}?cautious=true", {"value": "1"})
     assert (status, answer["error_code"]) == (409, 40902)
     if not service.security:
         return

@@ -46,7 +46,7 @@ def test_a_span_has_only_the_records_within_it_in_the_shown_zone(service, open_t
     page = open_tab(endpoint, timezone_id="Asia/Tokyo")
     page.visit(f"topics/{name}")
     page.get_by_label("Start").select_option("From time")
-    expect(page.get_by_text("Asia/Tokyo")).to_be_visible()
+    expect(page.locator("form").get_by_text("Asia/Tokyo")).to_be_visible()
     page.get_by_label("Time", exact=True).fill("2026-01-02T09:20")
     page.get_by_label("Before").fill("2026-01-02T09:40")
     assert_selected(service, page, name, [str(minute) for minute in range(20, 40)])

@@ -125,7 +125,7 @@ def test_dead_letters_are_sent_again_as_the_preview_has_counted_them(service, en
     create(service, f"{name}-small", max_message_bytes="1000")
     status, error = ask("POST", f"{endpoint}/barnabas/v1/topics/{name}/records:copy?where=$key<2",
                         {"to_topic": f"{name}-small"})
-    assert (status, error["message"][:34]) == (413, "0 of these 2 records were written.")
+    assert status == 400 and "has max.message.bytes=1000" in error["message"]
 
 
 @pytest.mark.quick

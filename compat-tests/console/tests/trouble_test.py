@@ -20,8 +20,8 @@ def test_the_overview_begins_with_a_lost_majority(new_service, open_tab):
     service = new_service(SMALL)
     page = open_tab(service.endpoints[0])
     expect(stat(page, "Active brokers")).to_have_text("3 of 3")
-    for broker in service.brokers[1:]:
-        broker.kill()
+    for _ in range(2):
+        service.brokers.pop().kill()
     expect(page.locator("main .notice").first).to_contain_text(re.compile("Broken.*majority"), timeout=60_000)
     expect(stat(page, "Active brokers")).to_have_text("1 of 3", timeout=60_000)
     expect(stat(page, "Size of logs")).to_have_text("Unknown")
@@ -36,7 +36,7 @@ def test_an_offline_partition_is_named(new_service, open_tab):
                  "--config", "min.insync.replicas=1")
     write(service, "orders", [{"value": "x", "partition": n} for n in range(2)])
     page = open_tab(service.endpoints[0])
-    service.brokers[2].kill()
+    service.brokers.pop().kill()
     expect(page.locator("main .notice").first).to_contain_text(re.compile("Broken.*orders"), timeout=60_000)
     page.get_by_role("link", name="Broker 3").click()
     expect(page.locator("main")).to_contain_text("Broker 3 is down")
@@ -49,7 +49,7 @@ def test_a_figure_that_cannot_be_renewed_has_a_mark(new_service, open_tab):
     service = new_service(SMALL)
     page = open_tab(service.endpoints[0])
     page.get_by_text("Healthy.").select_text()
-    service.brokers[-1].kill()
+    service.brokers.pop().kill()
     expect(page.locator(".old").get_by_text("Healthy.")).to_be_visible(timeout=60_000)
     expect(page.get_by_text("no longer up to date").first).to_be_visible()
 

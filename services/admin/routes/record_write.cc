@@ -66,12 +66,8 @@ std::string RecordWrite::refusal_text(std::size_t index) const {
 
 void RecordWrite::check() {
   if (job_.failed()) return;
-  if (!refused_.empty() && !skips_refused_) {
-    const std::size_t first = refused_.begin()->first;
-    job_.refuse(concat(
-        refusal_text(first),
-        place_of_(first).empty() ? "" : " To leave out such records, use --skip-refused or skip_refused."));
-  }
+  const bool is_previewed = id_.has_value();  // Then a new refusal is a conflict with the preview.
+  if (!is_previewed) require_no_refusal();
   std::int64_t oldest_ms = INT64_MAX;
   for (const NewRecord& record : records_) {
     if (record.timestamp_ms >= 0) oldest_ms = std::min(oldest_ms, *record.timestamp_ms);
@@ -80,6 +76,15 @@ void RecordWrite::check() {
   }
   if (!job_.failed() && oldest_ms != INT64_MAX && !to.allows_expired) limits_.require_retention(oldest_ms);
   if (!job_.failed()) choose_id(digest());
+  if (is_previewed) require_no_refusal();
+}
+
+void RecordWrite::require_no_refusal() {
+  if (refused_.empty() || skips_refused_) return;
+  const std::size_t first = refused_.begin()->first;
+  job_.refuse(concat(
+      refusal_text(first),
+      place_of_(first).empty() ? "" : " To leave out such records, use --skip-refused or skip_refused."));
 }
 
 // Of all that decides which record gets which partition and sequence.

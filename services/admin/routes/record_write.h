@@ -57,6 +57,7 @@ class RecordWrite {
   const ProducedRecord& last_written() const { return last_; }
 
  private:
+  void require_no_refusal();
   std::uint64_t digest() const;
   void choose_id(std::uint64_t digest);
   void choose_partitions();
