@@ -388,7 +388,7 @@ constexpr SchemaRow kSchemas[] = {
      "old_replicas:integer[]! new_replicas:integer[]! bytes_to_copy:int64!?"},
     {"MovePlan",
      "The moves of a change. The list has the first 1,000. A request with the plan_id of a dry run begins "
-     "only that plan.",
+     "only if the nodes and the partitions are the same.",
      "moves_count:integer! bytes_to_copy:int64!? moves:PlannedMove[]! notes:string[]! plan_id:string! "
      "changes_nothing:boolean! warnings:string[]!",
      true},

@@ -69,7 +69,7 @@ def test_a_new_rule_of_the_topic_gives_a_copy_a_new_preview_of_its_rest(service,
     records = numbered(6000)
     for topic in (name, f"{name}-copy"):
         create(service, topic, 3)
-    write(service, name, [*records[:5000], {"value": "no key"}, *records[5000:]])
+    write(service, name, [*records[:5000], {"value": "no key"}, *records[5000:]], partitioner="murmur2")
     page.visit(f"topics/{name}")
     page.button("Send all again").click()
     page.dialog.get_by_label("To topic").fill(f"{name}-copy")

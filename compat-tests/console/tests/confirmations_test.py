@@ -177,7 +177,7 @@ def test_only_the_previewed_plan_starts_also_while_records_arrive(service, endpo
     expect(page.rows("moves").first).to_be_visible()
     crowd_first_node(f"{name}-2")
     page.confirm("Start")
-    expect(problem(page)).to_contain_text("and so has the plan. This is a new preview.")
+    expect(problem(page)).to_contain_text("have changed since the preview. This is a new preview.")
     assert call("GET", f"{own_url(endpoint)}/nodes")["changes"] == []
 
     producer = Producer(service.of_librdkafka(sticky_partitioning_linger_ms=0))

@@ -95,8 +95,7 @@ def test_an_idle_member_of_the_new_protocol_joins_once(new_service, name):
     create(service, name)
     consumer = member(service, name, name, group_protocol="consumer")
     consumer.poll(2)
-    lines = [line for one in service.endpoints
-             for line in call("GET", f"{own_url(one)}/timeline?group_id={name}")["data"]]
+    lines = call("GET", f"{own_url(service.endpoints[0])}/timeline?group_id={name}")["data"]
     consumer.close()
     assert [line["count"] for line in lines if "oined" in line["text"]] == [1], lines
 

@@ -16,15 +16,6 @@ std::string id_of_text(const std::string& text) {
   return concat(xxh3_64(as_bytes(text)));
 }
 
-// Without the bytes, which every write changes.
-std::string plan_id_of(const client::MovePlan& plan) {
-  std::string text = concat(plan.move_count, joined(plan.notes));
-  for (const auto& one : plan.moves)
-    text += concat(';', one.topic, ' ', one.partition, ' ', joined(one.old_replicas), ' ',
-                   joined(one.new_replicas));
-  return id_of_text(text);
-}
-
 std::string changes_id_of(const client::NodeReport& report) {
   std::string text = concat(report.cancel_count);
   for (const auto& one : report.changes)
@@ -48,9 +39,8 @@ Json show_node_status(Job& job) {
 }
 
 // A rebalance ends with their election.
-bool has_unpreferred_leaders(Job& job) {
-  for (const Topic& topic :
-       job.call(cluster::describe_topics, std::nullopt, cluster::Reassignments::kOmitted))
+bool has_unpreferred_leaders(const std::vector<Topic>& topics) {
+  for (const Topic& topic : topics)
     for (const Partition& one : topic.partitions)
       if (!one.replicas.empty() && one.leader != one.replicas.front() &&
           contains(one.isr, one.replicas.front()))
@@ -58,23 +48,37 @@ bool has_unpreferred_leaders(Job& job) {
   return false;
 }
 
+// Of what a plan is made from. It leaves out what changes all the time, or no preview could be confirmed: the
+// sizes, and the places of replicas while the controller moves them.
+std::string plan_id_of(const client::NodeReport& report, const std::vector<Topic>& topics) {
+  std::string text = changes_id_of(report);
+  for (const auto& one : report.nodes) text += concat(';', one.node_id, one.is_alive, one.rack);
+  for (const Topic& topic : topics) {
+    text += concat(';', topic.id, ' ', topic.partitions.size());
+    if (!report.changes.empty()) continue;
+    for (const Partition& one : topic.partitions) text += concat(' ', joined(one.replicas));
+  }
+  return id_of_text(text);
+}
+
 Json send_node_change(Job& job, NodeChange change) {
   using enum NodeChange::Kind;
-  const bool is_dry_run = job.is_dry_run();
+  change.is_dry_run = job.is_dry_run();
   change.throttle = job.body.integer("throttle", 0, NodeChange::kMaxThrottle).value_or(-1);
+  const auto previewed = job.body.text("plan_id");
   job.require_controller();
-  change.is_dry_run = true;
-  if (const auto previewed = job.body.text("plan_id");
-      previewed && previewed != plan_id_of(job.ask(client::change_nodes(change))))
-    job.conflict("The cluster has changed since the preview, and so has the plan.");
-  const bool elects = change.kind == kRebalance && has_unpreferred_leaders(job);
+  const auto names = change.kind == kSetReplicas ? std::optional(std::vector{change.topic}) : std::nullopt;
+  const auto topics = job.call(cluster::describe_topics, names, cluster::Reassignments::kOmitted);
+  const std::string plan_id = plan_id_of(job.ask(client::describe_nodes()), topics);
+  if (previewed && previewed != plan_id)
+    job.conflict("The nodes or the partitions have changed since the preview.");
   job.begin_change();
-  change.is_dry_run = is_dry_run;
   const client::MovePlan plan = job.ask(client::change_nodes(change));
   Json json = client::move_plan_json(plan);
-  json["plan_id"] = plan_id_of(plan);
+  json["plan_id"] = plan_id;
   json["changes_nothing"] =
-      plan.move_count == 0 && !elects && (change.kind == kRebalance || change.kind == kSetReplicas);
+      plan.move_count == 0 &&
+      (change.kind == kSetReplicas || (change.kind == kRebalance && !has_unpreferred_leaders(topics)));
   Json& warnings = json["warnings"] = Json::array();
   if (change.kind == kRemove && job.service.node != nullptr && job.service.node->id() == change.node)
     warnings.push_back(

@@ -29,6 +29,7 @@ function planView(page, plan) {
     plan.warnings.map((warning) => notice("warn", warning)),
     plan.changes_nothing && notice("good", "There is nothing to start."),
     h("p", "", `The plan has ${counted(plan.moves_count, "move")} with ${size(plan.bytes_to_copy)}.${part}`),
+    plan.moves_count > 0 && h("p", "muted", "If new records change the sizes, the controller adapts the plan."),
     plan.notes.map((note) => notice("", note)),
     plan.moves.length > 0 &&
       table(page, "moves", plan.moves.slice(0, SHOWN_MOVES), [
@@ -41,7 +42,7 @@ function planView(page, plan) {
 }
 
 /**
- * A dialog that starts only the plan that it has shown.
+ * A dialog that starts a change only for the nodes and partitions of its preview.
  * @param {Page} page
  * @param {string} title
  * @param {string} path
