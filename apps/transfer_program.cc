@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <mutex>
 #include <nlohmann/json.hpp>
 #include <system_error>
 #include <thread>
@@ -13,6 +14,7 @@
 #include "apps/foreign_cluster.h"
 #include "apps/import_parts.h"
 #include "apps/programs.h"
+#include "apps/stop_signals.h"
 #include "common/contains.h"
 #include "common/encoding/json.h"
 #include "network/http/urls.h"
@@ -251,6 +253,7 @@ class ImportPass {
       const auto part = left > 0             ? parts.next(1, std::min(left, ImportParts::kPartRecords))
                         : place_.records > 0 ? parts.next(place_.records, place_.records)
                                              : parts.next();
+      const std::scoped_lock lock(progress_);
       if (!part) return failure(part.error(), true);
       if (part->empty() && left + place_.records > 0)
         return failure("The input ends before that place.", true);
@@ -266,9 +269,19 @@ class ImportPass {
     }
   }
 
-  // Prints the warnings and the refused records, and returns the summary.
-  std::string report() const {
+  // From another thread. Waits for the part that is being written, and ends the process.
+  [[noreturn]] void interrupt() {
+    const std::scoped_lock lock(progress_);
+    print_remarks();
+    std::_Exit(end_transfer(EXIT_FAILURE, failure("It was interrupted.", true).error()));
+  }
+
+  // The warnings and the refused records.
+  void print_remarks() const {
     for (const std::string& text : remarks_) replace_progress(text);
+  }
+
+  std::string summary() const {
     const std::string& hash = place_.key_hash;
     return concat(is_dry_run_ ? "Checked " : "Imported ", counted(count_, "record"), ".",
                   aborted_ > 0 ? concat(" Left out ", counted(aborted_, "aborted one"), ".") : "",
@@ -286,8 +299,7 @@ class ImportPass {
     const http::Response response = router_.ask(
         {.method = "POST",
          .path = concat(target_, "&first_line=", line_, parameter("key_hash", place_.key_hash),
-                        parameter("schema_ids", place_.schema_ids), parameter("write_id", place_.write_id),
-                        parameter("previous_write_id", previous_write_id_)),
+                        parameter("schema_ids", place_.schema_ids), parameter("write_id", place_.write_id)),
          .body = part});
     const json::Value answer = json::parse_or_null(response.body);
     const std::string* write_id = json::text_member(answer, "write_id");
@@ -302,11 +314,10 @@ class ImportPass {
                  answer.at("is_refusal") == true ? " --skip-refused leaves out such records." : "",
                  answer.at("is_repeatable") == true
                      ? ""
-                     : " The cluster refuses idempotent writes, so going on can duplicate a batch."),
+                     : " The brokers may not recognize a repetition, so going on can duplicate a batch."),
           answer.at("is_exact") == true);
     }
     place_.write_id.clear();
-    previous_write_id_ = *write_id;
     aborted_ += answer.at("aborted_count").get<std::int64_t>();
     refused_ += answer.at("refused_count").get<std::int64_t>();
     for (const char* list : {"warnings", "refused"})
@@ -325,14 +336,14 @@ class ImportPass {
     return unexpected(concat(
         "The import failed after ", is_exact ? "" : "at least ", counted(is_dry_run_ ? 0 : count_, "record"),
         reason.starts_with("Line ") ? "" : concat(", in the part that begins at line ", line_), ". ", reason,
-        has_begun ? concat(" To write the rest once, repeat the command with: --continue ", rest) : ""));
+        has_begun ? concat(" To write the rest, repeat the command with: --continue ", rest) : ""));
   }
 
   const http::Router& router_;
   const bool is_dry_run_;
   const std::string target_;
   ImportPlace place_;
-  std::string previous_write_id_;
+  std::mutex progress_;  // is held from reading a part until it is counted
   std::int64_t line_ = 1, count_ = 0, aborted_ = 0, refused_ = 0;
   std::vector<std::string> remarks_;
 };
@@ -345,17 +356,25 @@ int write_lines(tools::Arguments arguments) {
   if (input < 0)
     return end_transfer(EXIT_FAILURE,
                         concat("The input cannot be opened: ", std::generic_category().message(errno), "."));
+  StopSignals signals;
+  signals.started();
   ForeignCluster cluster(options, "barnabas-import", std::chrono::seconds(10));
+  ImportPass pass(options, cluster.router(), options.has("dry-run"));
+  std::thread watcher([&] {
+    if (signals.wait()) pass.interrupt();
+  });
+  Result<void, std::string> done;
   // A file can be read twice, so all of it is checked before the first write.
   if (struct stat info{}; !options.has("dry-run") && ::fstat(input, &info) == 0 && S_ISREG(info.st_mode)) {
     const off_t start = ::lseek(input, 0, SEEK_CUR);
-    if (const auto checked = ImportPass(options, cluster.router(), true).run(input); !checked)
-      return end_transfer(EXIT_FAILURE, checked.error());
+    done = ImportPass(options, cluster.router(), true).run(input);
     ::lseek(input, start, SEEK_SET);
   }
-  ImportPass pass(options, cluster.router(), options.has("dry-run"));
-  const auto done = pass.run(input);
-  return done ? end_transfer(EXIT_SUCCESS, pass.report()) : end_transfer(EXIT_FAILURE, done.error());
+  if (done) done = pass.run(input);
+  signals.interrupt();
+  watcher.join();
+  pass.print_remarks();
+  return done ? end_transfer(EXIT_SUCCESS, pass.summary()) : end_transfer(EXIT_FAILURE, done.error());
 }
 
 }  // namespace

@@ -58,6 +58,8 @@ std::string misspelling_in_principal(std::string_view principal) {
 // Brokers compare the address of a client, and never look up a name.
 std::string misspelling_in_address(std::string_view noun, std::string_view text) {
   if (std::string fault = blanks_in(noun, text); !fault.empty()) return fault;
+  if (text == "0.0.0.0" || text == "::")
+    return with_right_spelling(noun, text, "is no client's address, and does not stand for all", "");
   if (parse_address_range(text.substr(0, text.find('%')))) return {};
   return with_right_spelling(noun, text, "is not an IP address",
                              lower_case(text) == "localhost" ? "127.0.0.1" : "");
@@ -73,6 +75,7 @@ std::string misspelling_in_resource(const protocol::AclEntry& acl) {
   if (name.ends_with('*'))
     return concat("The name '", name, "' is taken letter by letter. Write '", name.substr(0, name.size() - 1),
                   "', with the pattern Prefixed.");
+  if (name.starts_with('*')) return with_right_spelling("name", name, "is taken letter by letter", "");
   const auto is_of_topic = [](char letter) {
     return std::string_view("abcdefghijklmnopqrstuvwxyz0123456789._-").contains(letter);
   };
@@ -83,9 +86,26 @@ std::string misspelling_in_resource(const protocol::AclEntry& acl) {
   return {};
 }
 
+// An Allow can still imply Describe.
+std::string misfit_of_denial(const protocol::AclEntry& acl) {
+  constexpr std::pair<std::string_view, std::string_view> kNeverAsked[] = {
+      {"TOPIC", " CLUSTER_ACTION IDEMPOTENT_WRITE "},
+      {"GROUP", " WRITE CREATE ALTER CLUSTER_ACTION IDEMPOTENT_WRITE "},
+      {"CLUSTER", " READ WRITE "},
+      {"TRANSACTIONAL_ID", " READ CREATE DELETE ALTER CLUSTER_ACTION IDEMPOTENT_WRITE "}};
+  const auto type = protocol::acl_name(protocol::kAclResourceTypes, acl.resource_type);
+  const auto operation = protocol::acl_name(protocol::kAclOperations, acl.operation);
+  for (const auto& [own, operations] : kNeverAsked)
+    if (acl.permission_type == protocol::acl_code::kDeny && own == type &&
+        operations.contains(concat(' ', operation, ' ')))
+      return concat("No request needs the operation ", operation, " on a resource of the type ", type, ".");
+  return {};
+}
+
 }  // namespace
 
 std::string misspelling_in_acl(const protocol::AclEntry& acl) {
+  if (std::string fault = misfit_of_denial(acl); !fault.empty()) return fault;
   if (std::string fault = misspelling_in_principal(acl.principal); !fault.empty()) return fault;
   if (std::string fault = acl.host == "*" ? "" : misspelling_in_address("host", acl.host); !fault.empty())
     return fault;
@@ -93,7 +113,7 @@ std::string misspelling_in_acl(const protocol::AclEntry& acl) {
 }
 
 std::string misspelling_in_quota(std::string_view type, std::string_view name) {
-  if (name == "*" || name == "<default>")
+  if (name.starts_with('*') || name.ends_with('*') || name == "<default>")
     return concat("The name '", name, "' is taken letter by letter. The default for all has no name.");
   if (type == "ip")
     return name.contains('/')

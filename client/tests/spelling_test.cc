@@ -31,6 +31,16 @@ TEST(Spelling, SuggestsTheRightOneForAnAcl) {
   EXPECT_TRUE(fault_of("User:a", "*", "*", protocol::acl_code::kPrefixed).contains("Literal"));
 }
 
+TEST(Spelling, KnowsWhatADenyCannotDeny) {
+  constexpr std::int8_t kGroup = 3, kRead = 3, kWrite = 4;
+  protocol::AclEntry acl{kGroup, "g",   protocol::acl_code::kLiteral, "User:a",
+                         "*",    kRead, protocol::acl_code::kDeny};
+  EXPECT_EQ(misspelling_in_acl(acl), "");
+  acl.operation = kWrite;
+  EXPECT_TRUE(misspelling_in_acl(acl).contains("WRITE on a resource of the type GROUP"));
+  EXPECT_TRUE(fault_of("User:a", "0.0.0.0").contains("does not stand for all"));
+}
+
 TEST(Spelling, JudgesQuotasAndUsers) {
   EXPECT_EQ(misspelling_in_quota("ip", "10.0.0.1") + misspelling_in_quota("client-id", "") +
                 misspelling_in_quota("user", "CN=a b") + misspelling_in_user("bob"),
@@ -38,7 +48,7 @@ TEST(Spelling, JudgesQuotasAndUsers) {
   EXPECT_TRUE(misspelling_in_quota("user", "User:dave").ends_with("Write 'dave'."));
   EXPECT_TRUE(misspelling_in_quota("ip", "not an ip").contains("is not an IP address"));
   EXPECT_TRUE(misspelling_in_quota("ip", "10.0.0.0/8").contains("is a range"));
-  EXPECT_TRUE(misspelling_in_quota("client-id", "*").contains("The default for all has no name"));
+  EXPECT_TRUE(misspelling_in_quota("client-id", "app*").contains("The default for all has no name"));
   EXPECT_TRUE(misspelling_in_user("bob ").ends_with("Write 'bob'."));
   EXPECT_TRUE(misspelling_in_user(" ").contains("is blank"));
 }

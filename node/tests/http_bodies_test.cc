@@ -113,7 +113,7 @@ TEST_F(RequestBodies, EveryRouteRejectsUnknownFieldsAtEveryDepth) {
     EXPECT_EQ(schemas[std::string(schema->name)]["additionalProperties"], false) << schema->name;
     for (const Json& body : with_unknown_fields(*schema, sample_of(*schema))) {
       EXPECT_TRUE(error_of(route.method, path_of(route.path), body.dump())
-                      .starts_with("Unrecognized field: no_such_field"));
+                      .contains("Unrecognized field: no_such_field"));
       ++bodies;
     }
   }

@@ -31,6 +31,7 @@ constexpr std::string_view kOfRestore =
     "problems:string[]!";
 constexpr std::string_view kOfWrite =
     "kind:string! topic_name:string! dry_run:boolean! records_count:integer! write_id:string! "
+    "is_repeatable:boolean! "
     "refused_count:integer! refused:string[]! key_hash:string!? warnings:string[]!";
 constexpr std::string_view kOfQuota = "entity:map! values:map!";
 constexpr std::string_view kOfUser = "user_name:string! credentials:Credential[]!";
@@ -410,7 +411,7 @@ constexpr SchemaRow kSchemas[] = {
     {"DeleteOffsetsRequest", "Without topics, all offsets of the group.",
      "topics:TopicSelection[] dry_run:boolean"},
     {"OffsetChange", "The offset of a group before and after a change; null: none.", kOfPartition, false,
-     "previous_offset:int64!? offset:int64!?"},
+     "previous_offset:int64!? offset:int64!? topic_state:string"},
     {"OffsetChangeList", "The changes that were made or, in a dry run, would be made.",
      "group_id:string! dry_run:boolean! data:OffsetChange[]!", true},
 
@@ -423,7 +424,7 @@ constexpr SchemaRow kSchemas[] = {
      "transactional_id:string! producer_id:int64 producer_epoch:integer started_at:datetime?"},
     {"HeldPartition", "An open transaction in one partition. No coordinator knows a hanging one.",
      kOfPartition, false,
-     "producer_id:int64! transaction_start_offset:int64! last_timestamp:datetime!? is_hanging:boolean! "
+     "producer_id:int64!? transaction_start_offset:int64!? last_timestamp:datetime!? is_hanging:boolean!? "
      "transactional_id:string!?"},
     {"HeldPartitionList", "Partitions with open transactions.", "data:HeldPartition[]!", false, kOfList},
     {"Producer", "A producer of a partition. transaction_start_offset is null without an open transaction.",

@@ -130,12 +130,12 @@ Result<void, std::string> check_listed_fields(std::string_view schema_name, cons
 
 Result<JsonBody, Response> checked_body(std::string sent, std::string_view schema_name, bool is_stream) {
   const SchemaRow* schema = find_schema(schema_name);
-  ASSERT(schema != nullptr);
+  ASSERT(schema != nullptr || schema_name.empty());
   auto body = read_body(std::move(sent), is_stream);
   if (!body) return unexpected(error_response(400, body.error()));
   if (body->values.empty())
     return unexpected(error_response(422, "Payload error. Request body is empty. Data is required."));
-  for (std::size_t at = 0; at < body->values.size(); ++at) {
+  for (std::size_t at = 0; schema != nullptr && at < body->values.size(); ++at) {
     FieldCheck check;
     if (check.passes(*schema, body->values[at])) continue;
     const std::string which =

@@ -121,8 +121,9 @@ void serve(const Row& row, Service& service, RequestPtr request, Responder respo
                                    own = std::move(responder)](Requester& requester) mutable {
     if (!row.request_schema.empty()) {
       const auto prepare = row.traits.prepare_body;
-      auto body = checked_body(prepare != nullptr ? prepare(call.request.body) : call.request.body,
-                               row.request_schema, row.traits.body_is_stream);
+      auto body =
+          checked_body(prepare != nullptr ? prepare(call.request.body) : call.request.body,
+                       row.traits.checks_own_fields ? "" : row.request_schema, row.traits.body_is_stream);
       if (!body) return own.send(std::move(body.error()));
       call.json = std::make_shared<const JsonBody>(std::move(*body));
     }

@@ -12,7 +12,8 @@ namespace barnabas::services {
 struct RowTraits {
   int status = 0;  // of a success; by default 200, or 204 without a response schema
   std::string_view content_type = "application/json";
-  bool body_is_stream = false;  // accepts several consecutive objects
+  bool body_is_stream = false;     // accepts several consecutive objects
+  bool checks_own_fields = false;  // so that it can name or skip one object of a stream
   std::chrono::milliseconds timeout = kRouteTimeout;
   std::string (*prepare_body)(std::string_view) = nullptr;  // runs before the body is parsed
 };

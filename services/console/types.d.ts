@@ -236,6 +236,7 @@ interface MovePlan {
 }
 
 interface Setting {
+  synonyms: { name: string; value: string | null; source: string }[];
   name: string;
   value: string | null;
   source: string;
@@ -320,6 +321,7 @@ interface RecordCount extends RecordScan {
 interface RecordTransfer {
   records_count: number;
   write_id: string;
+  is_repeatable: boolean;
   refused_count: number;
   refused: string[];
   key_hash: string | null;
@@ -329,7 +331,6 @@ interface RecordTransfer {
 /** The error of a write that has begun. */
 interface WriteFailure extends RecordTransfer {
   is_exact: boolean;
-  is_repeatable: boolean;
   is_refusal: boolean;
 }
 
@@ -362,7 +363,7 @@ interface HeldPartition extends PartitionName {
   producer_id: Int;
   transaction_start_offset: Int;
   last_timestamp: string | null;
-  is_hanging: boolean;
+  is_hanging: boolean | null;
   transactional_id: string | null;
 }
 

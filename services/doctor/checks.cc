@@ -185,12 +185,13 @@ Findings check_clients(Job& job, const Examination& known) {
 
 Findings check_transactions(Job& job, const Examination& known) {
   std::map<std::pair<std::int64_t, bool>, OpenTransaction> open;  // by producer, and whether it hangs
-  for (const auto& [partition, producer, end, listed] :
+  for (const auto& [partition, producer, end, listed, is_hanging] :
        operations::held_partitions(job, cluster::leaders_of(known.topics))) {
     OpenTransaction found{.producer_id = producer.producer_id,
                           .since_ms = producer.last_timestamp,
                           .partition = partition,
                           .first_offset = producer.current_txn_start_offset};
+    found.is_hidden = !listed && !is_hanging;
     if (listed) {
       found.id = listed->state.transactional_id;
       found.since_ms = listed->state.transaction_start_time_ms;

@@ -380,11 +380,14 @@ std::optional<Finding> blocking_transaction(const OpenTransaction& open, std::in
   const std::int64_t age_ms = now_ms - open.since_ms;
   // A producer that still writes will probably commit.
   const bool is_silent = now_ms - open.written_ms >= patience_ms;
-  if (age_ms < (!open.id ? patience_ms / 4 : is_silent ? patience_ms : 5 * patience_ms)) return std::nullopt;
+  const bool hangs = !open.id && !open.is_hidden;
+  if (age_ms < (hangs ? patience_ms / 4 : is_silent ? patience_ms : 5 * patience_ms)) return std::nullopt;
   return Finding{
       .check = "blocking-transaction",
       .is_error = true,
-      .summary = concat(open.id ? concat("Transaction ", *open.id) : "A hanging transaction",
+      .summary = concat(open.id ? concat("Transaction ", *open.id)
+                        : hangs ? "A hanging transaction"
+                                : "A transaction",
                         " holds back the readers of topic ", open.partition.topic, "."),
       .evidence = concat(
           "It has been open for ", duration_text(age_ms), ". Consumers with read_committed wait at offset ",
@@ -395,6 +398,8 @@ std::optional<Finding> blocking_transaction(const OpenTransaction& open, std::in
               ? concat(
                     "Let the producer commit sooner, or abort the transaction. The broker aborts it after ",
                     duration_text(open.timeout_ms), ", the producer's transaction.timeout.ms.")
+          : open.is_hidden
+              ? "Its transactional id cannot be seen from here. Ask the doctor at a broker's own endpoint."
               : concat(
                     "No coordinator knows this transaction, so it never ends. If its other partitions or its "
                     "application show that it was committed, POST its topic_name, partition_id and "

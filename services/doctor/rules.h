@@ -68,6 +68,7 @@ struct OpenTransaction {
   TopicPartition partition = {};  // the first one
   std::int64_t first_offset = 0;  // in that partition
   std::int64_t partitions = 0, held_offsets = 0;
+  bool is_hidden = false;  // it has no id, but a coordinator may know it
 };
 std::optional<Finding> blocking_transaction(const OpenTransaction& open, std::int64_t now_ms,
                                             std::int64_t patience_ms);

@@ -1,6 +1,8 @@
 """An import or a copy can be finished after any failure, and has each record once."""
 import json
 import re
+import signal
+import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -9,6 +11,7 @@ from confluent_kafka import Consumer, TopicPartition
 from playwright.sync_api import expect
 
 from console.stage import SMALL, command, contents, create, lose_answers, problem, write
+from harness.broker import PROGRAM
 from harness.waiting import wait
 
 SETTINGS = SMALL
@@ -115,6 +118,35 @@ def test_the_command_says_how_to_write_the_rest(service, name):
     done = command(service, "import", "--topic", name, "--skip-refused", "--continue", place, stdin=lines)
     assert done.returncode == 0, done.stderr
     assert_once(service, name, records[:20_000] + records[20_001:])
+
+
+def test_an_interrupted_command_names_what_it_has_skipped_and_where_to_go_on(service, name):
+    create(service, name, 3)
+    records = numbered()
+    lines = b'{"valu":1}\n{"partition":7}\n' + as_lines(records)
+    login = ["--command-config", service.client_file()] if service.security else []
+    words = ["--topic", name, "--skip-refused"]
+    with subprocess.Popen([PROGRAM, "import", "--bootstrap-server", service.address, *login, *words],
+                          stdin=subprocess.PIPE, stderr=subprocess.PIPE) as child:
+        child.stdin.write(lines[:-1000])
+        child.stdin.flush()
+        wait("it has begun", lambda: contents(service, name, 3))
+        child.send_signal(signal.SIGINT)
+        said = child.stderr.read().decode()
+    assert child.returncode == 1 and "Line 1: Unrecognized" in said and "Line 2: " in said, said
+    done = command(service, "import", *words, "--continue", said.split()[-1], stdin=lines)
+    assert done.returncode == 0, done.stderr
+    assert_once(service, name, records)
+
+
+def test_a_lost_answer_for_old_records_is_not_repeated_unasked(service, page, name):
+    create(service, name, 3, retention_ms="-1")
+    records = [{**one, "timestamp": 1_000_000} for one in numbered(10)]
+    preview(page, name, as_lines(records))
+    lose_answers(page, "records:import")
+    page.confirm("Import 10 records")
+    expect(problem(page)).to_contain_text("Continuing can duplicate records.")
+    assert_once(service, name, records)
 
 
 @pytest.mark.parametrize("layout", ["three"], scope="module")

@@ -4,7 +4,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 from playwright.sync_api import expect
 
-from console.stage import SMALL, commit, contents, create, lose_answers, problem, repeating, write
+from console.stage import SMALL, commit, contents, create, lose_answers, problem, repeating, stat, write
 from harness.records import batch_of
 from harness.rest import ask, call, cluster_url, own_url
 from harness.waiting import wait
@@ -124,17 +124,55 @@ def test_a_hanging_transaction_has_a_row_with_abort(service, page, name):
     assert [one[4] for one in contents(service, name)] == [b"behind"]
 
 
+@pytest.mark.parametrize("layout", ["tenant"], scope="module")
+@pytest.mark.parametrize("timestamp", [0, 1000], ids=["now", "old"])
+def test_a_transaction_that_a_tenant_cannot_see_does_not_hang(service, endpoint, name, timestamp):
+    create(service, name, retention_ms="-1")
+    producer = Producer({"bootstrap.servers": service.brokers[0].address, "transactional.id": name})
+    producer.init_transactions(60)
+    producer.begin_transaction()
+    producer.produce(service.prefix + name, "open", timestamp=timestamp)
+    assert producer.flush(30) == 0
+    [held] = call("GET", f"{own_url(endpoint)}/held-partitions")["data"]
+    assert (held["is_hanging"], held["transactional_id"]) == (None, None)
+    body = {key: held[key] for key in ("topic_name", "partition_id", "producer_id")}
+    assert ask("POST", f"{own_url(endpoint)}/transactions:abort-hanging", body)[0] == 400
+    producer.commit_transaction(30)
+    wait("it is committed", lambda: [one[4] for one in contents(service, name)] == [b"open"])
+
+
+def test_a_new_partition_gives_a_reset_a_new_preview(service, endpoint, page, name):
+    preview_reset(service, page, name, "The start")
+    call("PATCH", f"{cluster_url(endpoint)}/topics/{name}", {"partitions_count": 2})
+    page.confirm("Reset offsets")
+    expect(page.rows("preview")).to_have_count(2)
+    assert committed(service, name, 2) == [80, None]
+
+
+def test_a_setting_warns_before_its_reset_and_stays_with_its_topic(service, endpoint, page, name):
+    create(service, name, retention_ms="-1")
+    page.visit(f"topics/{name}/settings")
+    expect(stat(page, "Partitions")).to_have_text("1")
+    page.button("Reset retention.ms").click()
+    expect(page.dialog).to_contain_text("can delete records")
+    call("DELETE", f"{cluster_url(endpoint)}/topics/{name}")
+    create(service, name, retention_ms="-1")
+    page.confirm("Reset setting")
+    expect(problem(page)).to_contain_text("was deleted and created again")
+    assert "retention.ms=-1" in service.tool("configs", "--describe", "--topic", name)
+
+
 def test_emptying_and_deleting_take_only_what_was_shown(service, endpoint, page, name):
-    create(service, name)
-    write(service, name, [{"value": "shown"}] * 3)
+    create(service, name, 260)  # for two requests
+    write(service, name, [{"value": "shown", "partition": 259}] * 3)
     page.visit(f"topics/{name}")
     page.button("Empty").click()
     expect(page.dialog).to_contain_text("Its 3 offsets")
-    write(service, name, [{"value": "late"}])
+    write(service, name, [{"value": "late", "partition": 259}])
     page.confirm("Empty topic")
     expect(page.get_by_text("The records are deleted.")).to_be_visible()
     consumer = Consumer(service.of_librdkafka(group_id=name))
-    assert consumer.get_watermark_offsets(TopicPartition(name, 0), 30) == (3, 4)
+    assert consumer.get_watermark_offsets(TopicPartition(name, 259), 30) == (3, 4)
     consumer.close()
 
     page.button("Delete").click()

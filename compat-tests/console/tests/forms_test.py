@@ -89,14 +89,13 @@ def test_a_change_that_can_cut_off_the_brokers_warns_first(service, endpoint, pa
     setting = f"{cluster_url(endpoint)}/broker-configs/max.connections"
     status, answer = ask("PUT", f"{setting}?cautious=true", {"value": "1"})
     assert (status, answer["error_code"]) == (409, 40902)
-    if not service.security:
-        return
+    call("PUT", f"{own_url(endpoint)}/users/admin", {"password": "old"})
     page.visit("users")
-    page.button("Create user").click()
-    fill(page, Name="admin", Password="new")
+    page.button("Change password admin").click()
+    fill(page, Password="new")
     page.confirm("Save")
-    expect(problem(page)).to_contain_text("The brokers log in as User:admin.")
-    assert "admin" not in service.tool("configs", "--describe", "--entity-type", "users")
-    page.confirm("Save anyway")
+    if service.security:
+        expect(problem(page)).to_contain_text("The brokers log in as User:admin.")
+        page.confirm("Save anyway")
     expect(page.get_by_text("The password is set.")).to_be_visible()
     call("DELETE", f"{own_url(endpoint)}/users/admin")

@@ -50,7 +50,7 @@ def test_the_console_exports_and_imports_a_whole_topic_without_loss(service, pag
     (tmp_path / "broken").write_bytes(lines + b'{"valu": 1}')
     page.dialog.get_by_label("File").set_input_files(tmp_path / "broken")
     page.confirm("Preview")
-    expect(page.dialog.get_by_role("alert")).to_contain_text("Unrecognized field: valu")
+    expect(page.dialog.locator("pre")).to_contain_text(f"Line {count + 1}: Unrecognized field: valu")
     (tmp_path / "lines").write_bytes(lines)
     page.dialog.get_by_label("File").set_input_files(tmp_path / "lines")
     page.confirm("Preview")

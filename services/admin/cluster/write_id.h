@@ -12,7 +12,7 @@
 
 namespace barnabas::services::cluster {
 
-// The records of one write have a producer and an epoch of their own, and begin with sequence 0 in each
+// The records of one write have a producer of their own, and begin with sequence 0 in each
 // partition. So brokers recognize a repetition, as they do for any idempotent producer.
 struct WriteId {
   // Within the records for one partition. The two differ by the refused records.

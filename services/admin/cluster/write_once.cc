@@ -243,10 +243,7 @@ class OnceWriter {
 
 }  // namespace
 
-Outcome<client::ProducerId> producer_for_write(Requester& requester, const Topic& topic,
-                                               std::optional<client::ProducerId> previous) {
-  if (previous && previous->id >= 0 && previous->epoch < INT16_MAX - 1)
-    return client::ProducerId{previous->id, static_cast<std::int16_t>(previous->epoch + 1)};
+Outcome<client::ProducerId> producer_for_write(Requester& requester, const Topic& topic) {
   // A leader is asked, because the sender's own node may be no broker.
   std::vector<std::int32_t> leaders;
   for (const Partition& partition : topic.partitions)

@@ -10,10 +10,8 @@
 
 namespace barnabas::services::cluster {
 
-// The next epoch of `previous`, so that a long import leaves few producers in the brokers; or else a new id.
-// It is -1 if the cluster refuses idempotent writes.
-Outcome<client::ProducerId> producer_for_write(Requester& requester, const Topic& topic,
-                                               std::optional<client::ProducerId> previous);
+// A new id. It is -1 if the cluster refuses idempotent writes.
+Outcome<client::ProducerId> producer_for_write(Requester& requester, const Topic& topic);
 
 struct WriteOutcome {
   std::int64_t written = 0;  // beyond the progress in the id

@@ -149,6 +149,7 @@ void apply_config_changes(Job& job, const std::vector<ConfigChange>& changes, bo
       job.require(Right{Operation::kAlter}, kClusterResource);
     caution_about_setting(job, change.name);
   }
+  operations::require_topic_id(job);
   job.call(cluster::alter_configs, resource_in_path(job), changes, validate_only);
 }
 
@@ -207,10 +208,10 @@ Rows config_rows() {
           "TopicConfigData"),
       Row("PUT", "/v3/clusters/{cluster_id}/topics/{topic_name}/configs/{name}", "updateTopicConfig",
           "Sets one config.", Right{Operation::kAlterConfigs, ResourceType::kTopic}, put_config, "",
-          "UpdateConfigRequestData"),
+          "UpdateConfigRequestData", {operations::kTopicId}),
       Row("DELETE", "/v3/clusters/{cluster_id}/topics/{topic_name}/configs/{name}", "deleteTopicConfig",
           "Deletes one config, so that the next lower level applies.",
-          Right{Operation::kAlterConfigs, ResourceType::kTopic}, put_config, ""),
+          Right{Operation::kAlterConfigs, ResourceType::kTopic}, put_config, "", "", {operations::kTopicId}),
       Row("POST", "/v3/clusters/{cluster_id}/topics/{topic_name}/configs:alter", "alterTopicConfigs",
           "Sets and deletes several configs, all or none.",
           Right{Operation::kAlterConfigs, ResourceType::kTopic}, alter_configs, "",

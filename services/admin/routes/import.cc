@@ -48,17 +48,22 @@ void check_copy_encryption(Job& job, const Destination& to, const std::vector<Ne
 }
 
 // The values of the body, with the items of each array in its place.
-std::vector<const Json*> lines_in_body(Job& job) {
+std::vector<const Json*> lines_in_body(const Job& job) {
   std::vector<const Json*> lines;
   for (const Json& value : job.json->values) {
     if (!value.is_array()) lines.push_back(&value);
-    for (std::size_t at = 0; value.is_array() && at < value.size() && !job.failed(); ++at) {
-      lines.push_back(&value[at]);
-      if (const auto checked = check_listed_fields("RecordLine", value[at]); !checked)
-        job.bad_request(concat(checked.error(), " This is value ", lines.size(), " of the body."));
-    }
+    for (std::size_t at = 0; value.is_array() && at < value.size(); ++at) lines.push_back(&value[at]);
   }
   return lines;
+}
+
+// With the beginning of a record that shares its line, as in a compact array.
+std::string place_in_file(const Json& line, std::span<const std::int64_t> breaks, std::size_t at,
+                          std::uint32_t first_line) {
+  constexpr std::size_t kShownBytes = 60;
+  const std::int64_t own = at < breaks.size() ? breaks[at] : 0;
+  if (std::ranges::equal_range(breaks, own).size() < 2) return concat("Line ", first_line + own);
+  return concat("Line ", first_line + own, ", at ", to_text(line).substr(0, kShownBytes), "...");
 }
 
 // Without the parameter, records keep their partitions unless their topic had another number of them.
@@ -93,7 +98,10 @@ client::FoundKeyHash key_hash_of_lines(const std::vector<const Json*>& lines,
 std::size_t add_lines(Job& job, const std::vector<const Json*>& lines, RecordWrite& write) {
   std::vector<Result<NewRecord, std::string>> records;
   records.reserve(lines.size());
-  for (const Json* line : lines) records.push_back(scan::record_of_line(*line));
+  for (const Json* line : lines) {
+    const auto checked = check_listed_fields("RecordLine", *line);
+    records.push_back(checked ? scan::record_of_line(*line) : unexpected(checked.error()));
+  }
   const client::FoundKeyHash found = key_hash_of_lines(lines, records, write.partitions());
   if (found.hash) write.to.key_hash_if_empty = *found.hash;
   if (constexpr int kEnoughKeys = 5; found.keys >= kEnoughKeys && !found.possible() &&
@@ -129,7 +137,7 @@ Json import_records(Job& job) {
   std::vector<std::int64_t> breaks;  // before each value; few requests need them
   const auto place_of = [&](std::size_t at) {
     if (breaks.empty()) breaks = scan::line_breaks_before_values(job.request.body);
-    return concat("Line ", *first_line + (at < breaks.size() ? breaks[at] : 0));
+    return place_in_file(*lines[at], breaks, at, *first_line);
   };
   RecordWrite write(
       job,
@@ -236,13 +244,15 @@ Rows import_rows() {
            {"dry_run", "boolean", "Whether the lines are only checked and counted."},
            {"first_line", "integer", "The number of the body's first line in its file, for messages."},
            kSkipRefused,
-           kWriteId,
-           kPreviousWriteId},
-          {.body_is_stream = true, .timeout = kRecordsTimeout, .prepare_body = scan::with_valid_kcat_lines}),
+           kWriteId},
+          {.body_is_stream = true,
+           .checks_own_fields = true,
+           .timeout = kRecordsTimeout,
+           .prepare_body = scan::with_valid_kcat_lines}),
       Row("POST", "/barnabas/v1/topics/{topic_name}/records:copy", "copyRecords",
           "Appends one page of the records of a search to another topic. The cursor continues.", kReadTopic,
           copy_records, "RecordCopyData", "RecordCopyRequest",
-          scan::scan_parameters({kSkipRefused, kWriteId, kPreviousWriteId}), {.timeout = kRecordsTimeout}),
+          scan::scan_parameters({kSkipRefused, kWriteId}), {.timeout = kRecordsTimeout}),
   };
 }
 

@@ -12,6 +12,8 @@ namespace {
 constexpr std::size_t kRefusalsShown = 20;
 // The id must fit into the head of a request. Without the progress, only the brokers drop what is repeated.
 constexpr std::size_t kMaxPartitionsInId = 500;
+// By default, brokers forget a producer one day after the timestamp of its last record.
+constexpr std::int64_t kRememberedMs = std::int64_t{23} * 3'600'000;
 
 Topic destination_topic(Job& job, const Destination& to) {
   job.require(Operation::kWrite, ResourceType::kTopic, to.topic);
@@ -23,10 +25,10 @@ Topic destination_topic(Job& job, const Destination& to) {
   return job.failed() ? Topic() : std::move(found.front());
 }
 
-std::optional<cluster::WriteId> write_id_in(Job& job, const QueryParameter& parameter) {
-  const auto text = job.request.query_value(parameter.name);
+std::optional<cluster::WriteId> write_id_in(Job& job) {
+  const auto text = job.request.query_value(kWriteId.name);
   auto id = text ? cluster::WriteId::parse(*text) : std::nullopt;
-  if (text && !id) job.bad_request(concat("'", parameter.name, "' must be the write_id of a response."));
+  if (text && !id) job.bad_request("'write_id' must be that of a response.");
   return id;
 }
 
@@ -39,7 +41,7 @@ RecordWrite::RecordWrite(Job& job, Destination destination, std::function<std::s
       topic_(destination_topic(job, to)),
       limits_(job, to.topic),
       skips_refused_(job.flag(kSkipRefused.name)),
-      id_(write_id_in(job, kWriteId)) {
+      id_(write_id_in(job)) {
   if (to.is_dry_run && !limits_.are_known())
     warnings.insert(concat("The settings of ", to.topic, " cannot be read, so it may still refuse records."));
 }
@@ -48,8 +50,8 @@ void RecordWrite::add(std::size_t index, NewRecord record) {
   if (std::string reason = limits_.refusal_of(record); !reason.empty())
     return refuse(index, std::move(reason));
   if (record.partition >= partitions())
-    job_.refuse(concat("A record is from partition ", *record.partition, ", which the topic ", to.topic,
-                       " lacks. Add partitions, or let the keys choose them."));
+    return refuse(index, concat("The record is from partition ", *record.partition, ", which the topic ",
+                                to.topic, " lacks. Add partitions, or let the keys choose them."));
   record.topic = to.topic;
   records_.push_back(std::move(record));
   indexes_.push_back(index);
@@ -68,14 +70,19 @@ void RecordWrite::check() {
   if (job_.failed()) return;
   const bool is_previewed = id_.has_value();  // Then a new refusal is a conflict with the preview.
   if (!is_previewed) require_no_refusal();
-  std::int64_t oldest_ms = INT64_MAX;
+  const NewRecord* oldest = nullptr;
   for (const NewRecord& record : records_) {
-    if (record.timestamp_ms >= 0) oldest_ms = std::min(oldest_ms, *record.timestamp_ms);
+    if (record.timestamp_ms >= 0 && (oldest == nullptr || record.timestamp_ms < oldest->timestamp_ms))
+      oldest = &record;
     if (record.key && !record.partition && !to.key_hash)
       to.key_hash = key_hash_of_topic(job_, to.topic, to.key_hash_if_empty);
   }
-  if (!job_.failed() && oldest_ms != INT64_MAX && !to.allows_expired) limits_.require_retention(oldest_ms);
+  const std::int64_t age_ms = oldest != nullptr ? SystemClock().wall_ms() - *oldest->timestamp_ms : 0;
+  if (!job_.failed() && oldest != nullptr && !to.allows_expired)
+    limits_.require_retention(
+        age_ms, [&] { return place_of_(indexes_[static_cast<std::size_t>(oldest - records_.data())]); });
   if (!job_.failed()) choose_id(digest());
+  is_repeatable_ = id_ && id_->producer.id >= 0 && age_ms < kRememberedMs;
   if (is_previewed) require_no_refusal();
 }
 
@@ -113,10 +120,7 @@ void RecordWrite::choose_id(std::uint64_t digest) {
       job_.conflict(concat("The records or the topic ", to.topic, " have changed since the preview."));
     return;
   }
-  const auto previous = write_id_in(job_, kPreviousWriteId);
-  id_ = {job_.call(cluster::producer_for_write, topic_,
-                   previous ? std::optional(previous->producer) : std::nullopt),
-         count, digest};
+  id_ = {job_.call(cluster::producer_for_write, topic_), count, digest};
   for (const Partition& partition : topic_.partitions)
     if (partition.leader < 0 && id_->avoided.size() < kMaxPartitionsInId)
       id_->avoided.insert(partition.index);
@@ -128,8 +132,7 @@ void RecordWrite::choose_partitions() {
   for (const Partition& partition : topic_.partitions)
     if (!id_->avoided.contains(partition.index)) usable.push_back(partition.index);
   if (usable.empty()) usable.push_back(0);
-  std::uint64_t turn =
-      static_cast<std::uint64_t>(id_->producer.id) + static_cast<std::uint64_t>(id_->producer.epoch);
+  auto turn = static_cast<std::uint64_t>(id_->producer.id);
   const std::int64_t now_ms = SystemClock().wall_ms();
   for (NewRecord& record : records_) {
     if (!record.timestamp_ms) record.timestamp_ms = now_ms;
@@ -143,6 +146,7 @@ Json RecordWrite::with_common_fields(Json fields, std::int64_t count) const {
   fields["dry_run"] = to.is_dry_run;
   fields["records_count"] = count;
   fields["write_id"] = id_->to_string();
+  fields["is_repeatable"] = is_repeatable_;
   fields["refused_count"] = refused_.size();
   Json& shown = fields["refused"] = Json::array();
   for (auto one = refused_.begin(); one != refused_.end() && shown.size() < kRefusalsShown; ++one)
@@ -175,7 +179,7 @@ Json RecordWrite::write(Json fields) {
   Json answer = json::parse_or_null(response.body);
   answer.update(with_common_fields(std::move(fields), keeps_progress ? done.written : 0));
   answer["is_exact"] = done.is_exact && keeps_progress;
-  answer["is_repeatable"] = done.is_exact || id_->producer.id >= 0;
+  answer["is_repeatable"] = answer["is_exact"] == true || is_repeatable_;
   answer["is_refusal"] = is_refusal;
   response.body = to_text(answer);
   return job_.answer(std::move(response));

@@ -12,8 +12,6 @@ namespace barnabas::services {
 inline constexpr QueryParameter kWriteId{
     "write_id", "string",
     "From the dry run of these records, or from a failure. A repetition with it stores no record twice."};
-inline constexpr QueryParameter kPreviousWriteId{
-    "previous_write_id", "string", "The write_id of the previous part, so that all parts share a producer."};
 inline constexpr QueryParameter kSkipRefused{
     "skip_refused", "boolean",
     "Whether records that the topic refuses are left out, and listed in 'refused'."};
@@ -74,6 +72,7 @@ class RecordWrite {
   std::vector<std::size_t> indexes_;
   std::map<std::size_t, std::string> refused_;  // the reasons, by index
   ProducedRecord last_;
+  bool is_repeatable_ = false;  // brokers will recognize a batch that they have
 };
 
 }  // namespace barnabas::services

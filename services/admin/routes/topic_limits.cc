@@ -47,7 +47,7 @@ std::string TopicLimits::refusal_of(const NewRecord& record) const {
   return {};
 }
 
-void TopicLimits::require_retention(std::int64_t oldest_ms) const {
+void TopicLimits::require_retention(std::int64_t age_ms, const std::function<std::string()>& place) const {
   constexpr std::string_view kWaysOut =
       ", use new timestamps, or allow that with --allow-expired or allow_expired.";
   if (error_ ||
@@ -57,9 +57,11 @@ void TopicLimits::require_retention(std::int64_t oldest_ms) const {
         concat("The retention of ", topic_, " cannot be read, and may delete the records at once. ",
                error.message, " Get DescribeConfigs on the topic", kWaysOut);
     job_.fail(std::move(error));
-  } else if (deletes_ && keeps_timestamps_ && retention_ms_ >= 0 && now_ms_ - oldest_ms > retention_ms_) {
+  } else if (deletes_ && keeps_timestamps_ && retention_ms_ >= 0 && age_ms > retention_ms_) {
+    const std::string where = place();
     job_.refuse(concat("A record is older than retention.ms=", retention_ms_, " of ", topic_,
-                       ", and would be deleted at once. Raise that setting", kWaysOut));
+                       ", and would be deleted at once. Raise that setting", kWaysOut,
+                       where.empty() ? "" : concat(" The oldest one: ", where, ".")));
   }
 }
 

@@ -1,6 +1,7 @@
 // What the settings of a topic demand of its records, so that a dry run can tell. Include only in .cc files.
 #pragma once
 
+#include <functional>
 #include "services/admin/job.h"
 
 namespace barnabas::services {
@@ -14,9 +15,9 @@ class TopicLimits {
   bool are_known() const { return !error_; }
   // Why the brokers would refuse the record, as a sentence; empty if they would not.
   std::string refusal_of(const NewRecord& record) const;
-  // Fails the job if retention would delete a record with this timestamp within minutes, or if that is
+  // Fails the job if retention would delete a record of this age within minutes, or if that is
   // unknown.
-  void require_retention(std::int64_t oldest_ms) const;
+  void require_retention(std::int64_t age_ms, const std::function<std::string()>& place) const;
 
  private:
   Job& job_;

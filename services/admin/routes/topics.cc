@@ -124,6 +124,7 @@ Json delete_topic(Job& job) {
 }
 
 Json update_topic(Job& job) {
+  operations::require_topic_id(job);
   JsonFields fields(job.document());
   const auto count = fields.integer("partitions_count", INT32_MIN, INT32_MAX);
   if (!count) fields.fail("'partitions_count' is missing.");
@@ -147,7 +148,7 @@ Rows topic_rows() {
           get_topic, "TopicData", "", {kWithOperations}),
       Row("PATCH", "/v3/clusters/{cluster_id}/topics/{topic_name}", "updatePartitionCount",
           "Raises the number of partitions.", Right{Operation::kAlter, ResourceType::kTopic}, update_topic,
-          "TopicData", "UpdatePartitionCountRequestData"),
+          "TopicData", "UpdatePartitionCountRequestData", {operations::kTopicId}),
       Row("DELETE", "/v3/clusters/{cluster_id}/topics/{topic_name}", "deleteTopic",
           "Deletes the topic and its records.", Right{Operation::kDelete, ResourceType::kTopic, true},
           delete_topic, "", "", {operations::kTopicId}),

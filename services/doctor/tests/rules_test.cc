@@ -45,8 +45,8 @@ TEST(Histories, RatesSpanFailedSamplesAndRecreatedTopics) {
 
 TEST(Histories, WhatIsNotKeptIsUnknownAndNotZero) {
   History history;
-  cluster::GroupLags lags;
-  for (std::int64_t lag = 1; lag <= 150; ++lag) lags[concat(1000 + lag)] = lag;
+  cluster::SampledLags lags;
+  for (std::int64_t lag = 1; lag <= 150; ++lag) lags.of_groups[concat(1000 + lag)] = lag;
   for (std::int64_t step = 0; step < 400; ++step) history.add({.time_ms = kNow + step, .lags = lags});
   EXPECT_EQ(history.points({}, {}).size(), History::kMaxPoints);
   EXPECT_EQ(history.points({}, {}).back().lag, 150 * 151 / 2);

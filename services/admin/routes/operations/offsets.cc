@@ -5,6 +5,7 @@
 #include "common/strings/text.h"
 #include "services/admin/cluster/coordinators.h"
 #include "services/admin/cluster/groups.h"
+#include "services/admin/cluster/topics.h"
 #include "services/admin/routes/operations/selection.h"
 #include "services/admin/row.h"
 #include "services/admin/time_text.h"
@@ -77,6 +78,7 @@ Json offset_changes(const FoundGroup& group, const Offsets& changes, bool is_dry
 // -1: no offset.
 struct PreviewedChange {
   std::int64_t previous = -1, offset = -1;
+  std::optional<std::string> topic_state = {};
 };
 
 // Exactly one member is set.
@@ -96,7 +98,7 @@ std::map<TopicPartition, PreviewedChange> previewed_changes(Job& job, const Json
     if (!partition) fields.fail("'partition_id' is missing.");
     all[{topic, static_cast<std::int32_t>(partition.value_or(0))}] = {
         fields.integer("previous_offset", 0, INT64_MAX).value_or(-1),
-        fields.integer("offset", 0, INT64_MAX).value_or(-1)};
+        fields.integer("offset", 0, INT64_MAX).value_or(-1), fields.text("topic_state")};
     if (!fields.error().empty()) job.refuse(concat("'as_previewed': ", fields.error()));
   }
   return all;
@@ -175,6 +177,17 @@ void set_offsets(Job& job, const FoundGroup& group, Offsets offsets) {
   job.ask(client::commit_offsets(group.known(), committed));
 }
 
+// By name. A state changes when its topic is created again, or gets more partitions.
+std::map<std::string, std::string> topic_states(Job& job, const Partitions& partitions) {
+  std::vector<std::string> names;
+  for (const auto& [name, partition] : partitions)
+    if (names.empty() || names.back() != name.topic) names.push_back(name.topic);
+  std::map<std::string, std::string> states;
+  for (const Topic& topic : job.call(cluster::find_topics, names))
+    states[topic.name] = concat(topic.id, ':', topic.partitions.size());
+  return states;
+}
+
 Json reset_offsets(Job& job) {
   const bool is_dry_run = job.is_dry_run();
   const ResetTarget target = reset_target(job);
@@ -185,8 +198,14 @@ Json reset_offsets(Job& job) {
   if (partitions.empty()) job.refuse(concat("Group ", group.id, " has no offsets yet, so name a topic."));
   require_no_members(job, group);
   const Offsets offsets = new_offsets(job, group, find_leaders(job, partitions), target);
+  auto states = topic_states(job, partitions);
+  for (const auto& [name, change] : target.previewed)
+    if (change.topic_state && change.topic_state != states[name.topic])
+      job.conflict(concat("The topic ", name.topic, " was created again, or has got more partitions."));
   if (!is_dry_run) set_offsets(job, group, offsets);
-  return offset_changes(group, offsets, is_dry_run);
+  Json answer = offset_changes(group, offsets, is_dry_run);
+  for (Json& one : answer["data"]) one["topic_state"] = states[one["topic_name"].get<std::string>()];
+  return answer;
 }
 
 void remove_offsets(Job& job, const FoundGroup& group, const Offsets& offsets) {

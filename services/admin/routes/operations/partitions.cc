@@ -77,13 +77,16 @@ Json empty_topic(Job& job) {
     if (!ends || before >= 0)
       job.refuse("'end_offsets' must be offsets separated by commas, without 'before'.");
   }
+  const auto first = parse_number<std::uint32_t>(job.request.query_value("first_partition").value_or("0"));
+  if (!first) job.refuse("'first_partition' must be the number of a partition.");
   require_topic_id(job);
   std::map<std::int32_t, cluster::Offsets> wanted;  // by leader
   for (const auto& [name, leader] : find_leaders(job, find_partitions(job, selection_in_path(job)))) {
+    const std::int64_t at = std::int64_t{name.partition} - first.value_or(0);
     if (!ends)
       wanted[leader][name] = before;
-    else if (name.partition < std::ssize(ends->offsets))
-      wanted[leader][name] = ends->offsets[static_cast<std::size_t>(name.partition)];
+    else if (at >= 0 && at < std::ssize(ends->offsets))
+      wanted[leader][name] = ends->offsets[static_cast<std::size_t>(at)];
   }
   job.begin_change();
   cluster::Offsets starts;
@@ -225,6 +228,7 @@ Rows partition_rows() {
            {"before", "integer", "Only the records before this offset."},
            {"end_offsets", "string",
             "Only those before these offsets of partitions 0, 1, ..., separated by commas."},
+           {"first_partition", "integer", "The one with which end_offsets begins, if that is not 0."},
            kTopicId}),
       Row("POST", "/barnabas/v1/clusters/{cluster_id}/leaders:elect", "electLeaders",
           "Elects leaders. Returns the partitions that have a new one.", Right{Operation::kAlter},

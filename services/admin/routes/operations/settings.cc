@@ -155,6 +155,7 @@ Json set_password(Job& job) {
   const auto iterations = job.body.integer("iterations", security::kScramIterations, kMaxIterations);
   const client::ScramUser before = find_user(job);
   if (before.iterations.empty()) {
+    if (job.flag("only_existing")) job.conflict(concat("The user ", before.name, " no longer exists."));
     if (std::string fault = client::misspelling_in_user(before.name); !fault.empty())
       job.refuse(std::move(fault));
   } else if (job.flag(kOnlyNew.name)) {
@@ -254,7 +255,10 @@ Rows setting_rows() {
           Right{Operation::kDescribe}, list_users, "UserList"),
       Row("PUT", "/barnabas/v1/clusters/{cluster_id}/users/{user_name}", "setPassword",
           "Creates a user, or changes the password.", Right{Operation::kAlter}, set_password, "User",
-          "SetPasswordRequest", {kOnlyNew, kCautious}),
+          "SetPasswordRequest",
+          {{"only_existing", "boolean", "Whether a missing user gets 409, instead of being created."},
+           kOnlyNew,
+           kCautious}),
       Row("DELETE", "/barnabas/v1/clusters/{cluster_id}/users/{user_name}", "deleteUser",
           "Deletes the SCRAM credentials of a user.", Right{Operation::kAlter}, delete_user, "", "",
           {{"mechanism", "string", "Only that of SCRAM-SHA-256 or of SCRAM-SHA-512."}, kCautious}),

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "client/producer/transactions.h"
+#include "common/clock.h"
 #include "common/strings/text.h"
 #include "services/admin/cluster/cluster.h"
 #include "services/admin/job.h"
@@ -131,11 +132,31 @@ Json list_producers(Job& job) {
       active_producers(job, find_leaders(job, find_partitions(job, selection_in_path(job)))));
 }
 
+// For a transaction that is in no list. Only a node gets complete lists: elsewhere, ACLs and a tenant's
+// prefix hide transactions without an error.
+bool surely_hangs(Job& job, const TopicPartition& name, const ActiveProducer& producer) {
+  constexpr std::int64_t kLongestTransactionMs = 900'000;  // the default of transaction.max.timeout.ms
+  if (job.service.node != nullptr) return true;
+  if (SystemClock().wall_ms() - producer.last_timestamp < kLongestTransactionMs) return false;
+  Requester unfiltered = job.requester.unfiltered();
+  Job look(job, unfiltered);
+  if (const auto storage = transaction_storage(look); !storage || !storage->empty())
+    look.ask(client::find_coordinator({"any-transactional-id", client::Coordinator::Kind::kTransaction}));
+  for (const Transaction& one : all_transactions(look, {.producer_ids = {producer.producer_id}}))
+    for (const TopicPartition& own : one.partitions())
+      if (own.partition == name.partition && own.topic.ends_with(name.topic)) return false;
+  return !look.failed();
+}
+
 // A marker in one partition of a transaction that its coordinator may still commit would break its atomicity.
-void require_hanging(Job& job, const TopicPartition& name, std::int64_t producer_id) {
-  for (const Transaction& one : all_transactions(job, {.producer_ids = {producer_id}}))
+void require_hanging(Job& job, const TopicPartition& name, const ActiveProducer& producer) {
+  for (const Transaction& one : all_transactions(job, {.producer_ids = {producer.producer_id}}))
     if (one.partitions().contains(name))
       job.refuse("The transaction does not hang: its coordinator knows it. Use transactions:abort.");
+  if (!job.failed() && !surely_hangs(job, name, producer))
+    job.refuse(
+        "The transaction may belong to a transactional id that this endpoint cannot see. Ask a broker's own "
+        "endpoint, or one with Describe on all transactional ids, 15 minutes after its last record.");
 }
 
 // Writes the marker that the coordinator would write.
@@ -153,7 +174,7 @@ Json end_hanging(Job& job) {
     job.conflict("That transaction has ended.");
   if (producer.current_txn_start_offset < 0)
     job.not_found(concat("Producer ", id, " has no open transaction in partition ", name, "."));
-  require_hanging(job, name, id);
+  require_hanging(job, name, producer);
   // The coordinator also forgets the partitions of a transaction that has just ended.
   if (active_producers(job, leaders)[{name, id}].current_txn_start_offset !=
       producer.current_txn_start_offset)
@@ -197,6 +218,7 @@ std::vector<HeldPartition> held_partitions(Job& job, cluster::Leaders leaders) {
     for (const Transaction& one : transactions)
       if (one.state.producer_id == producer.producer_id && one.partitions().contains(held.partition))
         held.transaction = one;
+    held.is_hanging = !held.transaction && surely_hangs(job, held.partition, producer);
   }
   return all;
 }
@@ -204,10 +226,12 @@ std::vector<HeldPartition> held_partitions(Job& job, cluster::Leaders leaders) {
 Json held_partition_json(const Job& job, const HeldPartition& held) {
   const auto& known = held.transaction;
   Json json = partition_fields(held.partition);
-  json["producer_id"] = held.producer.producer_id;
-  json["transaction_start_offset"] = held.producer.current_txn_start_offset;
-  json["last_timestamp"] = known_time(held.producer.last_timestamp);
-  json["is_hanging"] = !known;
+  const bool reads =
+      job.rights.allows(Operation::kRead, ResourceType::kTopic, held.partition.topic, Audit::kNone);
+  json["producer_id"] = reads ? Json(held.producer.producer_id) : Json();
+  json["transaction_start_offset"] = reads ? Json(held.producer.current_txn_start_offset) : Json();
+  json["last_timestamp"] = known_time(reads ? held.producer.last_timestamp : -1);
+  json["is_hanging"] = known || held.is_hanging ? Json(held.is_hanging) : Json();
   json["transactional_id"] = known && job.sees(ResourceType::kTransactionalId, known->state.transactional_id)
                                  ? Json(known->state.transactional_id)
                                  : Json();

@@ -28,7 +28,8 @@ struct HeldPartition {
   TopicPartition partition;
   ActiveProducer producer;
   std::int64_t end_offset = 0;
-  std::optional<Transaction> transaction = {};  // none: no coordinator knows it, so it never ends
+  std::optional<Transaction> transaction = {};  // none: it hangs, or it is hidden
+  bool is_hanging = false;                      // no coordinator knows it, so it never ends
 };
 // Those among these partitions, sorted.
 std::vector<HeldPartition> held_partitions(Job& job, cluster::Leaders leaders);

@@ -12,6 +12,7 @@ export const LABELS = {
 const PHRASES = [
   [/--key-hash or with keep_partitions=false and key_hash/g, '"Partitions"'],
   [/Writing to it needs allow_protected/g, "Unlock it on its own page, and write there"],
+  [/ To leave out such records, use --skip-refused or skip_refused\./g, ""],
   [/^'where'/g, "The filter"],
   [/^'fields'/g, "The list of columns"],
   [/ with 'partition'/g, " in the list of partitions"],

@@ -29,26 +29,30 @@ function shownValue({ name, value, is_sensitive: isSensitive }) {
  * @param {import("./page.js").Page} page
  * @param {"topics" | "brokers"} kind
  * @param {string} id
+ * @param {() => string} [topicId] Of the topic that the page shows.
  */
-export function settings(page, kind, id) {
+export function settings(page, kind, id, topicId) {
   const ownSource = kind === "topics" ? "DYNAMIC_TOPIC_CONFIG" : "DYNAMIC_BROKER_CONFIG";
-  /** @param {boolean} cautious */
-  const caution = (cautious) => (kind === "brokers" ? { cautious } : {});
+  /** @type {(method: string, name: string, body?: () => object) => (cautious: boolean) => Promise<unknown>} */
+  const change = (method, name, body) => {
+    const shown = topicId && { topic_id: topicId() };
+    return (cautious) => call(method, v3(kind, id, "configs", name), { query: shown ?? { cautious }, body: body?.() });
+  };
+  /** @param {string} name */
+  const risk = (name) =>
+    /retention|cleanup/.test(name) ? "A shorter retention, or another policy, can delete records." : "";
   /** @param {Setting} setting */
   const edit = async ({ name, value, is_sensitive: isSensitive }) => {
     const input = h("input", { class: "mono", value, type: isSensitive && "password" });
-    /** @param {boolean} cautious */
-    const submit = (cautious) =>
-      call("PUT", v3(kind, id, "configs", name), { query: caution(cautious), body: { value: input.value } });
-    const deletes = /retention|cleanup/.test(name) ? "A shorter retention, or another policy, can delete records." : "";
-    const form = { title: "Change setting", body: field(name, input, deletes), action: "Save", submit };
-    if (await formDialog({ ...form, isDestructive: deletes !== "" })) page.refresh();
+    const submit = change("PUT", name, () => ({ value: input.value }));
+    const form = { title: "Change setting", body: field(name, input, risk(name)), action: "Save", submit };
+    if (await formDialog({ ...form, isDestructive: risk(name) !== "" })) page.refresh();
   };
   /** @param {Setting} setting */
-  const reset = async ({ name }) => {
-    /** @param {boolean} cautious */
-    const submit = (cautious) => call("DELETE", v3(kind, id, "configs", name), { query: caution(cautious) });
-    if (await confirm("Reset setting", name, "The default applies again.", submit)) page.refresh();
+  const reset = async ({ name, synonyms }) => {
+    const next = synonyms.find((one) => one.source !== ownSource);
+    const consequence = `The default applies again${next?.value ? `: ${next.name}=${next.value}` : ""}. ${risk(name)}`;
+    if (await confirm("Reset setting", name, consequence, change("DELETE", name))) page.refresh();
   };
   /** @param {Setting} setting */
   const rank = ({ source }) => [...Object.keys(SOURCES), source].indexOf(source);

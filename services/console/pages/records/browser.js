@@ -147,7 +147,7 @@ export class RecordBrowser {
         this.#page.setQuery({ [name]: format.value });
         if (now.ask === before.ask) return this.#shapeTable();
         this.#table.keepOpen();
-        return this.restart();
+        return this.#form.apply() && this.restart();
       };
       const format = select(
         { "aria-label": `${noun} format`, onchange },
@@ -156,7 +156,7 @@ export class RecordBrowser {
       );
       return format;
     };
-    const aborted = checkBox(this.#page, "committed", "Hide aborted", () => this.restart());
+    const aborted = checkBox(this.#page, "committed", "Hide aborted", () => this.#form.apply() && this.restart());
     return h("div", "actions", aborted, formats("keys", "Key"), formats("format", "Value"));
   }
 
@@ -315,6 +315,7 @@ export class RecordBrowser {
     /** @type {KafkaRecord[]} */
     let fresh = [];
     let [received, drawn, skipped, lag, trouble, isConnected] = [0, 0, 0, 0, "", false];
+    const span = filter.end_time ? ", if their time is within the span" : "";
     const draw = () => {
       drawn += fresh.length;
       // After a skip, the last records of a quiet partition come again.
@@ -333,7 +334,7 @@ export class RecordBrowser {
       fill(this.#status, parts.filter(Boolean).join(" "));
       fill(
         this.#end,
-        received === 0 && emptyState("Waiting for records", "New records show here as they are written."),
+        received === 0 && emptyState("Waiting for records", `New records show here as they are written${span}.`),
       );
     };
     // On a slow machine, drawing takes at most a fifth of the time.

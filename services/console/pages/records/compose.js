@@ -34,14 +34,19 @@ async function proposalFor(subject, sample) {
 
 /** Returns a function that writes a record. While its outcome is unknown, a repetition does not store it again. */
 function writerOfOneRecord() {
-  let [sent, writeId, keyHash] = ["", "", ""];
+  let [sent, writeId, keyHash, isRepeatable] = ["", "", "", false];
   /** @type {(path: string, query: Query, body: object) => Promise<RecordWrite>} */
   return async (path, query, body) => {
     const wanted = JSON.stringify([path, query, body]);
     if (wanted !== sent) {
       /** @type {RecordWrite} */
       const checked = await call("POST", path, { query: { ...query, dry_run: true }, body });
-      [sent, writeId, keyHash] = [wanted, checked.write_id, checked.key_hash ?? ""];
+      [sent, writeId, keyHash, isRepeatable] = [
+        wanted,
+        checked.write_id,
+        checked.key_hash ?? "",
+        checked.is_repeatable,
+      ];
     }
     try {
       return await call("POST", path, { query: { ...query, write_id: writeId, key_hash: keyHash }, body });
@@ -50,7 +55,7 @@ function writerOfOneRecord() {
       if (error.isOutdated) sent = "";
       if (error.status !== 0 && error.fields.is_exact !== false) throw error;
       const reason = error.status === 0 ? "The endpoint does not respond." : error.message;
-      const outcome = writeId.startsWith("-") ? "can store it twice" : "stores it only once, if you do not edit it";
+      const outcome = isRepeatable ? "stores it only once, if you do not edit it" : "can store it twice";
       throw new Error(`${reason} The record may be stored. Sending it again ${outcome}.`);
     }
   };
@@ -95,7 +100,7 @@ export function compose(topicName, decoded, stored) {
     proposed = proposeSchemas();
   });
   const requireSchemas = async () => {
-    const asSeen = () => JSON.stringify([key.read(topic.value), value.read(topic.value)]);
+    const asSeen = () => JSON.stringify([key, value].map((part) => [part.read(topic.value), part.warning()]));
     const seen = asSeen();
     const trouble = await proposed;
     if (trouble) {

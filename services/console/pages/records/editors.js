@@ -197,7 +197,7 @@ export function contentEditor(label, rows, stored, decoded) {
     warning,
   );
   update();
-  return { element, read, propose, staleHeader };
+  return { element, read, propose, staleHeader, warning: () => warning.textContent };
 }
 
 /** @param {KafkaRecord["headers"]} original */
@@ -220,6 +220,7 @@ export function headerEditor(original) {
     rows.set(row, () => {
       if (!header && name.value === "" && input.value === "") return null;
       const own = header && name.value === shownName ? header.name : name.value.trim();
+      if (own.includes("\ufffd")) throw new Error(`The name of the header ${own} is not text, so it cannot be kept.`);
       if (own === "" && !header) throw new Error("A header has no name.");
       return { name: own, value: type.value === "null" ? null : bytes(`header ${own}`) };
     });

@@ -16,7 +16,7 @@ import { transferDialog } from "./transfer.js";
 export function importRecords({ topic }) {
   const chooser = h("input", { type: "file", required: true });
   const partitions = select({}, [
-    ["", "As in the file, unless its topic had another number"],
+    ["", "As in the file, if they fit"],
     ["true", "As in the file"],
     ["false", "By the keys"],
   ]);

@@ -32,7 +32,7 @@ function refusals(texts, count) {
   const rest = count > shown.length ? [`and ${integer(count - shown.length)} more`] : [];
   return (
     count > 0 && [
-      notice("warn", `The topic refuses ${counted(count, "record")}.`),
+      notice("warn", `${counted(count, "record")} cannot be written.`),
       h("pre", "", [...shown, ...rest].join("\n")),
     ]
   );
@@ -40,7 +40,7 @@ function refusals(texts, count) {
 
 /** @template Place */
 class Transfer {
-  /** @type {{place: Place, writeId: string}[]} Those that are left, as the preview has seen them. */
+  /** @type {{place: Place, writeId: string, isRepeatable: boolean}[]} Those that are left, as the preview has seen them. */
   #parts = [];
   /** @type {Set<string>} */
   #refused = new Set();
@@ -87,10 +87,11 @@ class Transfer {
     /** @type {Place | null} */
     let place = this.#rest;
     while (place !== null && output.isConnected) {
-      const query = { dry_run: true, skip_refused: true, previous_write_id: this.#parts.at(-1)?.writeId };
+      const query = { dry_run: true, skip_refused: true };
       /** @type {Step<Place>} */
       const { answer, ...step } = await this.#source.ask(place, query);
-      if (answer?.records_count) this.#parts.push({ place: step.place, writeId: answer.write_id });
+      if (answer?.records_count)
+        this.#parts.push({ place: step.place, writeId: answer.write_id, isRepeatable: answer.is_repeatable });
       for (const text of answer?.refused ?? []) this.#refused.add(text);
       for (const text of answer?.warnings ?? []) warnings.add(text);
       count += answer?.records_count ?? 0;
@@ -148,9 +149,8 @@ class Transfer {
     return false;
   }
 
-  /** A cluster that gives no producer id cannot recognize a repetition. */
   #isRepeatable() {
-    return !this.isInDoubt || !this.#parts[0]?.writeId.startsWith("-");
+    return !this.isInDoubt || this.#parts[0]?.isRepeatable;
   }
 
   async #writePart() {

@@ -161,7 +161,15 @@ function skippedRecords(page, id) {
 export function view(page) {
   const id = page.path[1] ?? "";
   const remove = async () => {
-    const submit = () => call("DELETE", own("groups", id));
+    /** @param {GroupDetails} group A group has no id that would tell it from a later one. */
+    const stateOf = (group) =>
+      JSON.stringify(group.offsets.map((one) => [one.topic_name, one.partition_id, one.offset]));
+    const shown = stateOf(latest);
+    const submit = async () => {
+      if (stateOf(await page.get(own("groups", id))) !== shown)
+        throw new Error("The group's offsets have changed since the page showed them.");
+      await call("DELETE", own("groups", id));
+    };
     if (
       await confirm(
         "Delete group",

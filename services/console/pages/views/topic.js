@@ -14,6 +14,8 @@ import { RecordBrowser } from "../records/browser.js";
 
 /** @typedef {import("../lib/page.js").Page} Page */
 
+const OFFSETS_IN_URL = 250;
+
 /** @param {TopicDetails} topic */
 function encryptionNotice({ encryption }) {
   if (!encryption) return null;
@@ -28,11 +30,12 @@ function encryptionNotice({ encryption }) {
  * @param {Page} page
  * @param {TopicDetails} topic
  */
-async function addPartitions(page, { topic_name: name, partitions_count: count }) {
+async function addPartitions(page, { topic_name: name, topic_id, partitions_count: count }) {
   const input = h("input", { type: "number", required: true, min: count + 1, value: count + 1 });
   const hint =
     "Partitions cannot be removed. Afterwards, records with the same key may go to another partition than before.";
-  const submit = () => call("PATCH", v3("topics", name), { body: { partitions_count: input.valueAsNumber } });
+  const submit = () =>
+    call("PATCH", v3("topics", name), { query: { topic_id }, body: { partitions_count: input.valueAsNumber } });
   if (
     await formDialog({
       title: "Add partitions",
@@ -180,8 +183,14 @@ export function view(page) {
     const topic = await current();
     const unknown = topic.partitions.find((one) => one.latest_offset === null);
     if (unknown) throw new Error(`The end of partition ${unknown.partition_id} is not known now.`);
-    const query = { topic_id: topic.topic_id, end_offsets: topic.partitions.map((one) => one.latest_offset).join(",") };
-    const submit = () => call("DELETE", own("topics", name, "records"), { query });
+    const ends = topic.partitions.map((one) => one.latest_offset);
+    const submit = async () => {
+      for (let first = 0; first < ends.length; first += OFFSETS_IN_URL) {
+        const offsets = ends.slice(first, first + OFFSETS_IN_URL).join(",");
+        const query = { topic_id: topic.topic_id, first_partition: first, end_offsets: offsets };
+        await call("DELETE", own("topics", name, "records"), { query });
+      }
+    };
     const consequence = `Its ${counted(topic.offsets_count ?? 0, "offset")} up to now are deleted. Records that arrive from now on, the topic and its settings stay.`;
     if (!(await confirm("Empty topic", name, consequence, submit))) return;
     toast("The records are deleted.");
@@ -195,7 +204,7 @@ export function view(page) {
     const consequence = "Its records, its settings and the offsets of its groups are deleted.";
     if (await confirm("Delete topic", name, consequence, submit)) location.hash = href(["topics"]);
   };
-  const details = h("div", "stack");
+  const details = h("div", "stack of-first-part");
   const rest = h(
     "div",
     "stack",
@@ -208,7 +217,7 @@ export function view(page) {
       ]),
     ),
     browser?.element,
-    tab === "settings" && settings(page, "topics", name),
+    tab === "settings" && settings(page, "topics", name, () => shownId),
     tab === "partitions" && historyPlots(page, { topic: name }),
     (tab === "partitions" || tab === "groups") && details,
     tab === "partitions" && nodesPart(page, (report) => replication(page, name, report)),

@@ -47,16 +47,20 @@ function hanging(page, { data }) {
     section(
       "Hanging transactions",
       notice("bad", "No coordinator knows these, so they never end. Consumers with read_committed wait behind them."),
-      table(page, "hanging", rows, [
-        { label: "Partition", cell: nameOf, look: "name" },
-        { label: "Last record", cell: (row) => time(row.last_timestamp) },
-        { label: "Producer", cell: (row) => String(row.producer_id), look: "number" },
-        {
-          label: "",
-          cell: (row) => action("transactions", "Abort", () => abort(row), "quiet risky", nameOf(row)),
-          look: "buttons",
-        },
-      ]),
+      h(
+        "div",
+        "cards",
+        table(page, "hanging", rows, [
+          { label: "Partition", cell: nameOf, look: "name" },
+          { label: "Last record", cell: (row) => time(row.last_timestamp) },
+          { label: "Producer", cell: (row) => String(row.producer_id), look: "number" },
+          {
+            label: "",
+            cell: (row) => action("transactions", "Abort", () => abort(row), "quiet risky", nameOf(row)),
+            look: "buttons",
+          },
+        ]),
+      ),
     )
   );
 }

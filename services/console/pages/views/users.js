@@ -16,7 +16,7 @@ export function view(page) {
     /** @param {boolean} cautious */
     const submit = (cautious) =>
       call("PUT", own("users", known ?? name.value), {
-        query: { only_new: !known, cautious },
+        query: { only_new: !known, only_existing: Boolean(known), cautious },
         body: { password: password.value },
       });
     if (!(await formDialog({ title: known ? "Change password" : "Create user", body, action: "Save", submit }))) return;
