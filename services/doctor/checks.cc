@@ -37,9 +37,28 @@ std::map<std::string, std::int64_t> setting_of(Job& job, const std::vector<Confi
   return values;
 }
 
+// A proxy passes on no observations, and no addresses of nodes.
+std::string quorum_outage_behind_proxy(const Job& job, const Examination& known) {
+  std::set<std::int32_t> responding = ids_of(known.running);
+  if (std::erase_if(responding, [&](std::int32_t id) { return known.observed.failures.contains(id); }) == 0)
+    return {};
+  const auto ask = [](std::int32_t broker) {
+    return client::describe_cluster({.with_observations = true}, client::node(broker));
+  };
+  std::string outage;
+  for (auto& [broker, seen] :
+       job.requester.unfiltered().within(std::chrono::seconds(1)).call_each(responding, ask)) {
+    if (!seen || seen->quorum_outage.empty()) return {};
+    outage = concat(seen->quorum_outage.substr(0, seen->quorum_outage.find(". ")),
+                    ". Start the silent controllers, which the log of broker ", broker, " names.");
+  }
+  return outage;
+}
+
 // A single broker that has lost the controllers is fenced by them, and so has another finding.
 std::string quorum_outage(const Job& job, const Examination& known) {
   if (job.service.node != nullptr) return job.service.node->quorum_outage();
+  if (job.service.clusters) return quorum_outage_behind_proxy(job, known);
   const auto& nodes = known.observed.nodes;
   const auto has_none = [](const auto& one) { return one.second.quorum_outage.empty(); };
   return nodes.empty() || std::ranges::any_of(nodes, has_none) ? "" : nodes.begin()->second.quorum_outage;

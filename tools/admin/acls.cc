@@ -4,6 +4,7 @@
 
 #include "common/strings/letter_case.h"
 #include "protocol/acl_names.h"
+#include "tools/admin/misspellings.h"
 
 namespace barnabas::tools {
 namespace {
@@ -18,7 +19,10 @@ class ClusterAcls final : public AclStore {
     return by_resource(admin_.call(client::describe_acls(filter)));
   }
 
-  void create(const std::vector<AclEntry>& entries) override { admin_.call(client::create_acls(entries)); }
+  void create(const std::vector<AclEntry>& entries) override {
+    admin_.call(client::create_acls(entries));
+    warn_of_misspellings(entries);
+  }
 
   void remove(const AclResource& resource, const std::set<AclEntry>& entries) override {
     std::vector<protocol::AclFilter> filters;

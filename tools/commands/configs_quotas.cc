@@ -3,6 +3,7 @@
 
 #include "client/admin/users.h"
 #include "common/strings/java_number.h"
+#include "tools/admin/misspellings.h"
 #include "tools/commands/configs.h"
 #include "tools/framework/print.h"
 
@@ -89,6 +90,8 @@ void alter_quotas(AdminClient& admin, const Entities& entities, const ConfigChan
   }
   for (const std::string& key : changes.removed) all.emplace_back(key, std::nullopt);
   admin.call(client::alter_quotas(named_part(entities), all));
+  for (const auto& [type, name] : named_part(entities))
+    if (name && !changes.set.empty()) warn_of_misspelling(client::misspelling_in_quota(type, *name));
 }
 
 }  // namespace barnabas::tools

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "client/admin/users.h"
+#include "tools/admin/misspellings.h"
 #include "tools/commands/configs.h"
 #include "tools/framework/print.h"
 
@@ -81,6 +82,7 @@ void alter_scram_credentials(AdminClient& admin, const std::string& user, const 
     all.push_back({hash_of(mechanism), std::string(credential.password), credential.iterations});
   }
   admin.call(client::alter_credentials(user, all));
+  if (!changes.set.empty()) warn_of_misspelling(client::misspelling_in_user(user));
 }
 
 }  // namespace barnabas::tools

@@ -7,6 +7,7 @@
 
 #include "common/strings/letter_case.h"
 #include "protocol/acl_names.h"
+#include "tools/admin/misspellings.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/call.h"
 
@@ -96,6 +97,7 @@ int acl_create(const Call& call) {
   if (!created && created.error().code == protocol::ErrorCode::kSecurityDisabled)
     refuse("ACLs need enable_sasl or kafka_enable_authorization at the broker's start");
   value_of(created);
+  warn_of_misspellings(acls);
   print_columns(acl_table(acls));
   return 0;
 }

@@ -10,7 +10,7 @@ from confluent_kafka.admin import (
 )
 from playwright.sync_api import expect
 
-from console.stage import SMALL, found, problem
+from console.stage import SMALL, command, found, problem
 from harness.layouts import AUTHORIZER
 from harness.rest import ask, call, cluster_url, own_url
 from harness.waiting import wait
@@ -47,6 +47,15 @@ def test_a_misspelled_acl_is_refused_and_the_doctor_names_an_existing_one(servic
     page.rows("acls").get_by_role("button").click()
     page.confirm("Delete ACL")
     wait("it is deleted", lambda: "dave" not in service.tool("acls", "--list"))
+
+
+def test_the_commands_warn_of_a_misspelling(service):
+    for words in (("acls", "--deny-principal", "User:eve", "--topic", "t*", "--force"),
+                  ("configs", "--alter", "--user", "User:eve")):
+        is_acl = words[0] == "acls"
+        added = command(service, *words, *(["--add"] if is_acl else ["--add-config", "producer_byte_rate=1"]))
+        command(service, *words, *(["--remove"] if is_acl else ["--delete-config", "producer_byte_rate"]))
+        assert added.returncode == 0 and b"This probably has no effect." in added.stderr, added
 
 
 def test_a_quota_needs_a_name_that_can_apply_and_replaces_none(service, endpoint, page):

@@ -15,7 +15,7 @@ on_three = pytest.mark.parametrize("layout", ["three"], scope="module")
 on_nodes = pytest.mark.parametrize("layout", ["one", "three"], scope="module")
 
 
-@on_three
+@pytest.mark.parametrize("layout", ["three", "proxy"], scope="module")
 def test_the_overview_begins_with_a_lost_majority(new_service, open_tab):
     service = new_service(SMALL)
     page = open_tab(service.endpoints[0])

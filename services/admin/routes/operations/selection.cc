@@ -83,7 +83,8 @@ void require_topic_id(Job& job) {
 cluster::Leaders find_leaders(Job& job, const Partitions& partitions) {
   cluster::Leaders leaders;
   for (const auto& [name, partition] : partitions) {
-    if (partition.leader < 0) job.fail_in(name, cluster::cluster_error(ErrorCode::kLeaderNotAvailable));
+    if (partition.leader < 0)
+      job.fail_in(name, cluster::cluster_error(ErrorCode::kLeaderNotAvailable, "It has no leader now."));
     leaders.emplace(name, partition.leader);
   }
   return job.failed() ? cluster::Leaders() : std::move(leaders);
