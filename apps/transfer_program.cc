@@ -5,7 +5,6 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
-#include <mutex>
 #include <nlohmann/json.hpp>
 #include <system_error>
 #include <thread>
@@ -17,6 +16,7 @@
 #include "apps/stop_signals.h"
 #include "common/contains.h"
 #include "common/encoding/json.h"
+#include "common/mutex.h"
 #include "network/http/urls.h"
 #include "services/doctor/wording.h"
 #include "tools/framework/print.h"
@@ -253,7 +253,7 @@ class ImportPass {
       const auto part = left > 0             ? parts.next(1, std::min(left, ImportParts::kPartRecords))
                         : place_.records > 0 ? parts.next(place_.records, place_.records)
                                              : parts.next();
-      const std::scoped_lock lock(progress_);
+      const MutexLock lock(progress_);
       if (!part) return failure(part.error(), true);
       if (part->empty() && left + place_.records > 0)
         return failure("The input ends before that place.", true);
@@ -271,7 +271,7 @@ class ImportPass {
 
   // From another thread. Waits for the part that is being written, and ends the process.
   [[noreturn]] void interrupt() {
-    const std::scoped_lock lock(progress_);
+    const MutexLock lock(progress_);
     print_remarks();
     std::_Exit(end_transfer(EXIT_FAILURE, failure("It was interrupted.", true).error()));
   }
@@ -343,7 +343,7 @@ class ImportPass {
   const bool is_dry_run_;
   const std::string target_;
   ImportPlace place_;
-  std::mutex progress_;  // is held from reading a part until it is counted
+  Mutex progress_;  // is held from reading a part until it is counted
   std::int64_t line_ = 1, count_ = 0, aborted_ = 0, refused_ = 0;
   std::vector<std::string> remarks_;
 };

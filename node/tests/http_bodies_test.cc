@@ -133,7 +133,7 @@ TEST_F(RequestBodies, EveryRouteRejectsUnknownQueryParameters) {
   expect_error(get("/barnabas/v1/topics/orders/records?partiton=1"), 400, 400,
                "Unrecognized query parameter: partiton. Did you mean 'partition'? Known parameters: "
                "partition, offset, "
-               "offsets, time, tail, end_offsets, limit, aborted, key, value, fields.");
+               "offsets, time, tail, end_offsets, limit, aborted, decode_for_filters, key, value, fields.");
   expect_error(get(concat(kTopicsPath, "/orders/partitions/0?limit=1")), 400, 400,
                "Unrecognized query parameter: limit. This path takes none.");
   expect_error(get("/barnabas/v1/topics/orders/records?partition=1&partition=2"), 400, 400,

@@ -89,7 +89,7 @@ void RecordWrite::check() {
 void RecordWrite::require_no_refusal() {
   if (refused_.empty() || skips_refused_) return;
   const std::size_t first = refused_.begin()->first;
-  job_.refuse(concat(
+  job_.bad_request(concat(
       refusal_text(first),
       place_of_(first).empty() ? "" : " To leave out such records, use --skip-refused or skip_refused."));
 }
