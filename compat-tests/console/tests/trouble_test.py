@@ -23,7 +23,8 @@ def test_the_overview_begins_with_a_lost_majority(new_service, open_tab):
     for _ in range(2):
         service.brokers.pop().kill()
     expect(page.locator("main .notice").first).to_contain_text(re.compile("Broken.*majority"), timeout=60_000)
-    expect(stat(page, "Active brokers")).to_have_text("1 of 3", timeout=60_000)
+    active = "Unknown" if service.proxy else "1 of 3"
+    expect(stat(page, "Active brokers")).to_have_text(active, timeout=60_000)
     expect(stat(page, "Size of logs")).to_have_text("Unknown")
     expect(page.get_by_role("heading", name="Quorum")).to_be_visible()
     expect(page.get_by_text("Healthy.")).to_be_hidden()

@@ -82,7 +82,7 @@ export function view(page) {
         noMatch(page) ||
         emptyState("No ACLs", "Only super users have access, unless allow.everyone.if.no.acl.found is true.")
       );
-    const list = table(page, "acls", rows, [
+    const entries = table(page, "acls", rows, [
       { label: "Principal", cell: (row) => exact(row.principal), sort: (row) => row.principal, look: "name" },
       { label: "Host", cell: (row) => h("code", "", row.host) },
       { label: "Permission", cell: (row) => badge(words(row.permission), row.permission === "ALLOW" ? "good" : "bad") },
@@ -100,7 +100,7 @@ export function view(page) {
         look: "buttons",
       },
     ]);
-    return h("div", "cards", list);
+    return h("div", "cards", entries);
   };
   return [
     heading("ACLs", { actions: action("acls", "Create ACL", () => create(page), "primary") }),
