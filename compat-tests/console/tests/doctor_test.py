@@ -249,7 +249,7 @@ def test_a_dead_broker_is_one_finding_with_its_consequences(new_service, open_ta
     assert "and 2 more\n" in text
     page = open_tab(service.endpoints[0])
     expect(page.locator(".notice.bad")).to_contain_text("Broken. Broker 3 is down.")
-    expect(page.rows("brokers").last).to_contain_text("Fenced")
+    expect(page.rows("brokers").last).to_contain_text("Down")
     page.visit("doctor")
     page.get_by_text(first["summary"]).click()
     expect(page.get_by_text(first["evidence"])).to_be_visible()
