@@ -1,6 +1,8 @@
 #include "broker/replication/in_sync_proposals.h"
 
+#include <algorithm>
 #include <map>
+#include <tuple>
 #include <utility>
 
 #include "common/logging.h"
@@ -40,6 +42,17 @@ void InSyncProposals::stop() {
   waiting_.clear();
 }
 
+// A reply names only the partition. With two proposals for it, the newer one could get the refusal of the
+// outdated one, and would wait forever for a newer state.
+void InSyncProposals::keep_newest(Proposals& proposals) {
+  const auto name = [](const Proposal& one) { return std::pair(one.wanted.topic_id, one.wanted.partition); };
+  std::ranges::sort(proposals, {}, [&name](const Proposal& one) {
+    return std::tuple(name(one), -one.wanted.leader_epoch, -one.wanted.partition_epoch);
+  });
+  const auto outdated = std::ranges::unique(proposals, {}, name);
+  proposals.erase(outdated.begin(), outdated.end());
+}
+
 void InSyncProposals::send() {
   Proposals sent;
   {
@@ -50,6 +63,7 @@ void InSyncProposals::send() {
       return;
     }
   }
+  keep_newest(sent);
   std::vector<controller::AlterPartition> wanted;
   wanted.reserve(sent.size());
   for (const Proposal& proposal : sent) wanted.push_back(proposal.wanted);

@@ -43,6 +43,7 @@ class InSyncProposals : public std::enable_shared_from_this<InSyncProposals> {
   };
   using Proposals = std::vector<Proposal>;
 
+  static void keep_newest(Proposals& proposals);
   void send();
   void answered(const Proposals& sent,
                 const controller::ApiResult<std::vector<controller::AlteredPartition>>& reply);

@@ -362,9 +362,11 @@ MetadataResult<void> MetadataLog::copy(ByteView bytes) {
 }
 
 MetadataResult<void> MetadataLog::truncate(std::int64_t offset) {
-  if (auto done = log_->truncate_to(offset); !done)
-    return failed("truncation of the metadata log", done.error());
-  return {};
+  const std::int64_t end = log_->log_end_offset();
+  const auto done = log_->truncate_to(offset);
+  if (done) return {};
+  if (log_->log_end_offset() == end) return unexpected(write_error(done.error()));
+  return failed("truncation of the metadata log", done.error());
 }
 
 MetadataResult<void> MetadataLog::restart(const SnapshotId& id, ByteView content) {
