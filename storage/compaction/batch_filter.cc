@@ -1,5 +1,7 @@
 #include "storage/compaction/batch_filter.h"
 
+#include <algorithm>
+
 #include "records/batch_builder.h"
 #include "storage/compaction/compacted_offsets.h"
 
@@ -114,6 +116,23 @@ void BatchFilter::write_empty(const BatchView& batch) {
   records::set_max_timestamp(rewritten_, batch.timestamp_type(), batch.max_timestamp());
 }
 
+// A new replica learns from the batches where a leader epoch begins. Without the first one, it would later,
+// as the leader, let a follower keep records of the epoch before that were never committed.
+BatchFate BatchFilter::remove(const BatchView& batch) {
+  const auto epoch =
+      std::ranges::lower_bound(rules_.epochs, batch.base_offset(), {}, &EpochEntry::start_offset);
+  if (epoch == rules_.epochs.end() || epoch == rules_.epochs.begin() ||
+      epoch->start_offset != batch.base_offset() || epoch->epoch != batch.leader_epoch())
+    return BatchFate::kGone;
+  if (batch.count() == 0 && !batch.has_producer_id()) return BatchFate::kWhole;
+  records::BatchOptions options;  // without the producer, so that no marker has to stay for it
+  options.base_offset = batch.base_offset();
+  options.leader_epoch = epoch->epoch;
+  rewritten_ = records::BatchBuilder(options).build(batch.last_offset_delta());
+  records::set_max_timestamp(rewritten_, batch.timestamp_type(), batch.max_timestamp());
+  return BatchFate::kRewritten;
+}
+
 Result<BatchFate, std::string_view> BatchFilter::filter(const BatchView& batch) {
   const bool control = batch.is_control();
   const bool discardable = control ? transactions_.on_control(batch) : transactions_.on_data(batch);
@@ -126,11 +145,11 @@ Result<BatchFate, std::string_view> BatchFilter::filter(const BatchView& batch) 
       !control && rules_.keys.noted().all_replaced(batch.base_offset(), batch.last_offset(), batch.count());
   if ((discards || all_replaced) && !stays_empty) {
     counts_.records_read += batch.count();
-    return BatchFate::kGone;
+    return remove(batch);
   }
   if (const auto fault = mark_kept(batch, discards); fault != RecordFault::kNone)
     return std::unexpected(records::record_fault_name(fault));
-  if (kept_count_ == 0 && !stays_empty) return BatchFate::kGone;
+  if (kept_count_ == 0 && !stays_empty) return remove(batch);
   const bool new_horizon = kept_count_ > 0 && !has_horizon && (kept_tombstone_ || (control && discardable));
   const bool all_kept = kept_count_ > 0 && kept_count_ == batch.count();
   if (all_kept && !new_horizon) return BatchFate::kWhole;

@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <unordered_map>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "records/record.h"
 #include "storage/compaction/cleaned_transactions.h"
 #include "storage/compaction/key_offsets.h"
+#include "storage/log/leader_epoch_cache.h"
 
 namespace barnabas::storage {
 
@@ -36,8 +38,9 @@ struct FilterRules {
   // The end of the range that this cleaning covers (exclusive). The last batch of the range stays, so that
   // the log keeps its end offset.
   std::int64_t round_end = 0;
-  std::int64_t skipped_ms = 0;  // see Clock
-  bool keeps_expired = false;   // tombstones and markers
+  std::int64_t skipped_ms = 0;              // see Clock
+  bool keeps_expired = false;               // tombstones and markers
+  std::span<const EpochEntry> epochs = {};  // of the log
 };
 
 struct FilterCounts {
@@ -66,6 +69,7 @@ class BatchFilter {
 
  private:
   bool is_last_of_producer(const records::BatchView& batch) const;
+  BatchFate remove(const records::BatchView& batch);
   enum class Verdict : std::uint8_t { kGoes, kStays, kMapDecides };
   Verdict judge(const records::BatchView& batch, std::int64_t offset, const records::RecordView& record);
   void keep(std::size_t place, bool tombstone);

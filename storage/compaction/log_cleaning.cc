@@ -60,6 +60,7 @@ StorageResult<CleaningReport> LogCleaning::run() {
     if (const auto known = log_.producers().find(producer.producer_id); known && known->has_batches())
       last.repeatable_from = known->batches().front().last_offset;
   }
+  epochs_ = log_.leader_epochs().entries();
   CleanedTransactions transactions;
   transactions.add_aborted(aborted_);
   for (const SegmentRun& group : *groups)
@@ -179,7 +180,8 @@ StorageResult<void> LogCleaning::clean_group(const SegmentRun& group, CleanedTra
                       .delete_retention_ms = config_->delete_retention_ms,
                       .round_end = plan_.end,
                       .skipped_ms = log_.clock().skipped_ms(config_->delete_retention_ms),
-                      .keeps_expired = limits_.keeps_expired},
+                      .keeps_expired = limits_.keeps_expired,
+                      .epochs = epochs_},
                      transactions);
   rewritten_in_group_ = gone_in_group_ = 0;
   const auto rewrite = [&]() -> StorageResult<void> {

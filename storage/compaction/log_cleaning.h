@@ -103,6 +103,7 @@ class LogCleaning {
   std::size_t noted_count_ = 0;
   std::vector<AbortedEntry> aborted_;
   LastRecords producers_;
+  std::vector<EpochEntry> epochs_;
   Buffer chunk_;
   CleaningReport report_;
   std::int64_t rewritten_in_group_ = 0;

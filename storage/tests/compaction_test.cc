@@ -171,6 +171,15 @@ TEST_F(Compaction, KeepsTheBatchThatEndsTheCleanedRangeEvenEmpty) {
   EXPECT_EQ(cleaned(kNow + 3 * kRetention), "1:b=1");
 }
 
+TEST_F(Compaction, KeepsTheBeginningOfEachLeaderEpochForNewReplicas) {
+  for (const std::int32_t epoch : {1, 1, 2, 2, 3})
+    ASSERT_TRUE(append(*log, keyed("a", concat(epoch)), {}, epoch));
+  roll();
+  EXPECT_EQ(cleaned(), "[2] 4:a=3");
+  first_dirty = 0;
+  EXPECT_EQ(cleaned(), "[2] 4:a=3");
+}
+
 TEST_F(Compaction, KeepsRecordsWithoutAKey) {
   add(keyed_batch({{std::nullopt, "x"}, {"a", "1"}, {std::nullopt, std::nullopt}, {"a", "2"}}));
   roll();
