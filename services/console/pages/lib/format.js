@@ -2,8 +2,8 @@
 
 /** For a figure that could not be read, and for one that does not exist. */
 export const [UNKNOWN, NONE] = ["Unknown", "–"];
-/** Of all times that the console shows and takes. */
-export const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
+/** Of all times that the console shows and takes. The first call is slow. */
+export const zone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /**
  * With all its digits.

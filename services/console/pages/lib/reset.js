@@ -2,7 +2,7 @@
 import { call, own } from "./api.js";
 import { field, toast } from "./dialog.js";
 import { fill, h, select } from "./dom.js";
-import { counted, integer, NONE, ZONE } from "./format.js";
+import { counted, integer, NONE, zone } from "./format.js";
 import { previewDialog } from "./preview.js";
 import { table } from "./table.js";
 import { notice } from "./widgets.js";
@@ -60,7 +60,7 @@ export async function resetOffsets(page, group) {
     value.disabled = /^[A-Z]+$/.test(target.value);
     value.type = target.value === "to_time" ? "datetime-local" : "text";
     value.pattern = target.value === "shift_by" ? "[+\\-]?\\d{1,18}" : "\\d{1,19}";
-    fill(hint, target.value === "to_time" && `In the time zone ${ZONE}.`);
+    fill(hint, target.value === "to_time" && `In the time zone ${zone()}.`);
   };
   const request = () => {
     const partitions = partition.value === "" ? undefined : [partition.valueAsNumber];

@@ -1,7 +1,7 @@
 // The table of records, and beside it the record that is open.
 import { copyButton } from "../lib/copy.js";
 import { fill, h, icon } from "../lib/dom.js";
-import { localTime, ZONE } from "../lib/format.js";
+import { localTime, zone } from "../lib/format.js";
 import { href } from "../lib/page.js";
 import { action, badge } from "../lib/widgets.js";
 import { blockOf, formatNamed, keyOf, lineOf, noteOf, valueIn, wholeText } from "./content.js";
@@ -83,7 +83,7 @@ export class RecordTable {
     /** @param {string} label */
     const head = (label) => h("th", { scope: "col", class: label.toLowerCase() }, label);
     const fields = columns.map((path) => h("th", { scope: "col", class: "path", title: path }, path));
-    const time = h("th", { scope: "col", class: "time", title: ZONE }, `Time (${ZONE})`);
+    const time = h("th", { scope: "col", class: "time", title: zone() }, `Time (${zone()})`);
     fill(this.#head, time, ["Partition", "Offset", "Key"].map(head), fields, head("Value"));
     this.card.classList.toggle("with-fields", columns.length > 0);
     this.card.style.setProperty("--fields", String(columns.length));

@@ -1,6 +1,6 @@
 // Which records of a topic the user has selected: the fields, and their one value. The page's address has it.
 import { fill, h, select } from "../lib/dom.js";
-import { localTime, ZONE } from "../lib/format.js";
+import { localTime, zone } from "../lib/format.js";
 
 /**
  * The table, the count, the live view, an export and a copy all take their records from this.
@@ -34,7 +34,7 @@ export class SelectionForm {
   #start;
   #at = h("input", { required: true, step: "any", pattern: "\\d{1,19}" });
   #until = h("input", { type: "datetime-local", step: "any", "aria-label": "Before" });
-  #span = h("span", "toolbar muted", "before", this.#until, ZONE);
+  #span = h("span", "toolbar muted", "before", this.#until, zone());
   #partition = select({ "aria-label": "Partition" }, []);
   #text;
   #part;
@@ -129,7 +129,8 @@ export class SelectionForm {
     const until = start === "time" ? this.#choice("until") : "";
     const parts = [
       `All records of ${partition && `partition ${partition} of `}${this.#topic}`,
-      start === "time" && `from ${localTime(at ?? "")} ${until ? `until before ${localTime(until)}` : "on"} (${ZONE})`,
+      start === "time" &&
+        `from ${localTime(at ?? "")} ${until ? `until before ${localTime(until)}` : "on"} (${zone()})`,
       start === "offset" && `from offset ${at} on${partition ? "" : ", in each partition,"}`,
       text && `that contain "${text}"`,
       where && `where ${where}`,

@@ -2,7 +2,7 @@
 import { ApiError, call, get, optional, v3 } from "../lib/api.js";
 import { field } from "../lib/dialog.js";
 import { fill, h } from "../lib/dom.js";
-import { counted, duration, integer, localTime, size, ZONE } from "../lib/format.js";
+import { counted, duration, integer, localTime, size, zone } from "../lib/format.js";
 import { href } from "../lib/page.js";
 import { previewDialog } from "../lib/preview.js";
 import { table } from "../lib/table.js";
@@ -29,7 +29,7 @@ const SHOWN_RESTORES = 2;
 const HISTORY_SECONDS = 600;
 
 /** @param {string} iso */
-const exactTime = (iso) => `${localTime(iso)} (${ZONE})`;
+const exactTime = (iso) => `${localTime(iso)} (${zone()})`;
 
 /** @param {Restore} restore */
 function report(restore) {
@@ -171,7 +171,7 @@ function timeChoice(page, backup) {
     "form",
     { class: "toolbar", onsubmit },
     input,
-    h("span", "muted", ZONE),
+    h("span", "muted", zone()),
     h("button", "", "Show"),
     step("Earlier", backup.points[place - 1]),
     step("Later", backup.points[place + 1]),
