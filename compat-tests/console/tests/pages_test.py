@@ -70,6 +70,7 @@ def test_a_topic_is_created_changed_emptied_and_deleted(service, page, name):
     expect(page.rows("partitions")).to_have_count(3)
     expect(stat(page, "Offsets")).to_have_text("5")
     page.button("Empty").click()
+    expect(page.dialog).to_contain_text("Its 5 offsets")
     page.keyboard.press("Enter")  # on Cancel
     expect(page.dialog).to_be_hidden()
     expect(stat(page, "Offsets")).to_have_text("5")
