@@ -41,7 +41,6 @@ def assert_once(service, name, records):
     assert stored == sorted(stored, key=lambda one: (one[0], one[4]))
 
 
-@pytest.mark.quick
 def test_the_preview_names_the_lines_that_the_topic_refuses(service, page, name):
     create(service, name, 3, cleanup_policy="compact", max_message_bytes="20000")
     records = numbered()

@@ -88,7 +88,6 @@ def test_neither_enter_nor_a_double_click_confirms(service, page, name):
     expect(page.get_by_role("dialog")).to_have_count(0, timeout=1000)
 
 
-@pytest.mark.quick
 def test_an_abort_leaves_the_next_transaction_alone(service, page, name):
     create(service, name)
     producer = Producer(service.of_librdkafka(transactional_id=name))
