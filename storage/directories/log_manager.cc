@@ -484,6 +484,7 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
       if (!other->is_online() && other->holds_partitions)
         return fail(StorageErrorCode::kDirectoryOffline,
                     concat(partition, " may be in ", other->path(), ", which is offline"));
+  if (is_new) drop_future(partition);
   const auto preferred = preferred_.find(partition);
   LogDirectory* directory = preferred != preferred_.end() && preferred->second->is_online()
                                 ? preferred->second
@@ -663,12 +664,13 @@ void LogManager::drop_future(const TopicPartition& partition) {
 }
 
 // After the logs are loaded. A copy without its original takes over if the controller knows it: the last stop
-// came while the two were exchanged, or the original's disk is gone.
+// came while the two were exchanged, or the original's disk is gone. It waits while a directory is offline,
+// where the original can have later records.
 void LogManager::take_up_moves(const LoadPlan& plan) {
   for (const TopicPartition& partition : moving()) {
     const LogTable::Entry entry = table_.entry_of(partition);
     if (entry.current) entry.current->log->folder().set_moving(true);
-    if (entry.current || entry.unloaded) continue;
+    if (entry.current || entry.unloaded || !log_dirs_.offline_paths().empty()) continue;
     const LogTable::Placed& copy = entry.future.value();
     if (!plan.directory_of || plan.directory_of(partition) != copy.directory->id()) continue;
     const auto done = copy.log->rename_directory(join_path(copy.directory->path(), partition.to_string()));

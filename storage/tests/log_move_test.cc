@@ -476,6 +476,23 @@ TEST_F(LogMove, ACopyThatWasMadeWhileTheOtherWasOfflineIsLoaded) {
   EXPECT_TRUE(partitions_in("/d1").at(0).ends_with("-stray"));
 }
 
+TEST_F(LogMove, ACopyDoesNotTakeOverWhileTheOriginalIsOffline) {
+  fill(*open_log(), 1);
+  ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());
+  copy_all();
+  assigned = logs->move_of(kMoved)->to;
+  fill(*open_log(), 1);
+  logs.reset();
+  files.fail_reads_of("/d1");
+  ASSERT_NO_FATAL_FAILURE(start());
+  EXPECT_FALSE(logs->get_or_create(kMoved, Uuid::reserved(150), log_config, assigned, false));
+  files.fail_reads_of("");
+  ASSERT_NO_FATAL_FAILURE(restart(CrashLoss::kNothing));
+  copy_all();
+  ASSERT_TRUE(logs->finish_move(kMoved));
+  EXPECT_EQ(open_log()->log_end_offset(), 6);
+}
+
 TEST_F(LogMove, ACopyThatAKillLeftWithoutItsTopicIdGetsIt) {
   fill(*open_log(), 2);
   ASSERT_TRUE(logs->begin_move(kMoved, "/d2"));
