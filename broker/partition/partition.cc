@@ -4,6 +4,7 @@
 
 #include "broker/error_mapping.h"
 #include "common/assert.h"
+#include "common/contains.h"
 #include "common/strings/text.h"
 #include "controller/managers/partition_change.h"
 #include "coordinators/internal_topics.h"
@@ -176,6 +177,12 @@ void Partition::apply(const controller::PartitionImage& image) {
                      static_cast<std::int32_t>(controller::newcomers_of(image).size())};
     }
     must_be_complete_ = controller::is_awaited_complete(image, broker_id_);
+    // Without a fetch in this epoch, no leader can be about to count on its records.
+    const bool was_being_added = std::exchange(is_being_added_, contains(image.adding_replicas, broker_id_));
+    if (!was_being_added && image.leader_epoch != leader_epoch_ && rules()->log->cleanup_compact &&
+        contains(controller::newcomers_of(image), broker_id_))
+      is_outdated_ = log_->log_end_offset() > log_->log_start_offset();
+    if (contains(image.isr, broker_id_)) is_outdated_ = false;
     if (!leads && image.leader >= 0) watermark_->note_other_leader();
     is_new_epoch = image.leader_epoch != leader_epoch_ || !is_leader();
     if (leader_epoch_ < 0 &&
@@ -582,7 +589,11 @@ Result<void, AppendRefusal> Partition::follow_start(std::int32_t leader_epoch, s
 }
 
 Result<void, AppendRefusal> Partition::restart(std::int32_t leader_epoch, std::int64_t offset) {
-  return as_follower(leader_epoch, [&] { return log_->truncate_fully_and_start_at(offset); });
+  return as_follower(leader_epoch, [&] {
+    auto done = log_->truncate_fully_and_start_at(offset);
+    if (done) is_outdated_ = false;
+    return done;
+  });
 }
 
 Result<void, AppendRefusal> Partition::follow_after(std::int32_t leader_epoch,

@@ -204,6 +204,9 @@ class Partition {
   Position position() const;
   // False while the log has damage that must keep it out of the in-sync replicas.
   bool can_copy() const;
+  // The log may be from an earlier time as a replica, after which nobody has kept tombstones for it. It must
+  // restart() before it fetches.
+  bool is_outdated() const { return is_outdated_.load(); }
   // Whether the metadata shows fewer in-sync replicas than min.insync.replicas.
   bool lacks_in_sync() const;
   // What the leader has answered to a fetch.
@@ -275,6 +278,8 @@ class Partition {
   std::atomic<Role> role_{Role::kFollower};
   std::atomic<std::int32_t> leader_epoch_{-1};
   std::atomic<bool> has_caught_up_{false};
+  std::atomic<bool> is_outdated_{false};
+  bool is_being_added_ GUARDED_BY(role_mutex_) = false;
   std::atomic<bool> must_be_complete_{false};  // before it joins the in-sync replicas
   std::atomic<bool> is_observed_{false};
   mutable Mutex leadership_mutex_;

@@ -174,6 +174,9 @@ std::optional<WantedRecords> ReplicaFetcher::wanted(const Source& source, Time n
 bool ReplicaFetcher::update_wanted(const ReplicaKey& key, Time now) {
   const auto found = sources_.find(key);
   Source* source = found == sources_.end() ? nullptr : &found->second;
+  // Its records stay until a leader has answered, because they may be the last ones.
+  if (source != nullptr && source->partition->is_outdated() && source->not_before <= now)
+    find_range(key, *source);
   const auto records = source == nullptr ? std::nullopt : wanted(*source, now);
   session_.want(key, records);
   const bool is_report = records && records->bytes_max == kBytesOfFullFollower;
@@ -505,7 +508,7 @@ void ReplicaFetcher::match_range(const ReplicaKey& key, std::int32_t leader_epoc
   environment_.pool.run_blocking(
       work::kReplication, [self = shared_from_this(), key, partition, leader_epoch, start, end] {
         const std::int64_t own_end = partition->log().log_end_offset();
-        const bool is_behind = own_end < start;
+        const bool is_behind = own_end < start || partition->is_outdated();
         const std::int64_t new_end = std::min(end, end_for_epoch(partition->log(), leader_epoch));
         const auto done = is_behind ? partition->restart(leader_epoch, start)
                                     : partition->truncate(leader_epoch, {-1, new_end});

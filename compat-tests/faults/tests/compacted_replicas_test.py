@@ -48,6 +48,25 @@ def test_a_tombstone_stays_until_all_replicas_have_it(new_cluster):
         eventually("the key and its tombstone are gone", lambda node=node: offsets(node)[:3] == [0, 2, 4])
 
 
+def test_a_replica_that_was_moved_away_and_back_while_it_was_down_keeps_no_deleted_key(new_cluster):
+    cluster = two_replicas(new_cluster, {"delete.retention.ms": 0})
+    write_keys(cluster, "keys", 3)
+    wait_equal(cluster, "keys")
+    cluster[2].stop()
+    requests.accepted(requests.reassign(cluster[1].address, "keys", [1]))
+    write_keys(cluster, "keys", 1, 3)  # The first batch of an epoch stays.
+    tombstone = encode([b""], keys=[b"key-1".ljust(30)])
+    requests.accepted(requests.produce(cluster[1].address, "keys", {0: tombstone})[0])
+    for _ in range(3):
+        clean(cluster, cluster[1])
+    eventually("the key and its tombstone are gone", lambda: offsets(cluster[1])[:4] == [0, 2, 3, 5])
+
+    requests.accepted(requests.reassign(cluster[1].address, "keys", [1, 2]))
+    cluster.start()
+    eventually("it has copied the log", lambda: offsets(cluster[2])[-1:] == offsets(cluster[1])[-1:])
+    assert offsets(cluster[2])[:4] == [0, 2, 3, 5]
+
+
 def test_a_repair_sets_aside_the_records_that_the_leader_has_lost(new_cluster):
     cluster = two_replicas(new_cluster, {"min.compaction.lag.ms": 10**12})
     write_keys(cluster, "keys", 60)
