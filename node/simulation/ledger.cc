@@ -91,7 +91,7 @@ void Ledger::see(const client::ReceivedRecord& record, int node) {
 }
 
 std::int64_t Ledger::read(const Fetched& fetched, std::int64_t offset, int node, LastValues* last_values) {
-  if (fetched.log_start_offset > deletable())
+  if (fetched.log_start_offset > deletable() && !may_be_deleted_)
     refute("only_requested_is_deleted", node, concat("starts at offset ", fetched.log_start_offset));
   if (!fetched.records || fetched.records->empty()) return offset;
   client::ReadOptions options{.aborted =

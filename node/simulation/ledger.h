@@ -57,6 +57,8 @@ class Ledger {
   // The highest log start offset that requests and settings explain.
   std::int64_t deletable() const;
   void ask_deletion(std::int64_t offset) { deletion_asked_ = std::max(deletion_asked_, offset); }
+  // A node that has not yet heard of it may find the objects of the topic gone.
+  void ask_deletion_of_topic() { may_be_deleted_ = true; }
   void confirm_deletion(std::int64_t offset) { deletions_[scheduler().now()] = std::max(deleted(), offset); }
   std::int64_t deleted(Time before = kNever) const {
     return std::prev(deletions_.lower_bound(before))->second;
@@ -89,6 +91,7 @@ class Ledger {
   std::map<std::int64_t, std::pair<int, std::int64_t>> skipped_;        // by which node, and at which ms
   std::map<std::int64_t, std::uint32_t> checksums_;
   std::int64_t deletion_asked_ = 0;
+  bool may_be_deleted_ = false;                               // with its topic
   std::map<Time, std::int64_t> deletions_{{Time::min(), 0}};  // the confirmed ones
 };
 

@@ -127,6 +127,7 @@ class Operator final : public Workload {
   void renew_topic() {
     for (const auto& [partition, state] : client_.describe(client_.any_broker())) {
       if (partition.topic != kRenewed) continue;
+      history_.ledger(partition).ask_deletion_of_topic();
       protocol::DeleteTopicsRequest request;
       request.topics.emplace_back().topic_id = partition.topic_id;
       change<protocol::DeleteTopicsResponse>(existence_of(partition.topic_id), "no", request, 6);
