@@ -223,8 +223,7 @@ void Broker::make_comparisons() {
         const std::int64_t from = std::max(lost.from, partition.log().local_start_offset());
         if (from >= lost.to) return;
         // After a restart before the next inventory, the comparison finds the damage again.
-        partition.log().health().note_damage(
-            {from, lost.to, concat("it lacks records that broker ", holder, " has")});
+        partition.log().note_damage({from, lost.to, concat("it lacks records that broker ", holder, " has")});
         repairs_->add(partition.name(), holder);
       }};
   comparison_answers_ = std::make_unique<ComparisonAnswers>(parts);

@@ -214,7 +214,7 @@ PartitionManager::PartitionResult find_partition(const PartitionManager& manager
 std::optional<storage::EpochEndOffset> find_divergence(const storage::Log& log, const FetchPartition& wanted,
                                                        ErrorCode& error) {
   if (wanted.last_fetched_epoch < 0) return std::nullopt;
-  const auto end = log.leader_epochs().end_offset_for(wanted.last_fetched_epoch);
+  const auto end = log.end_of_epoch(wanted.last_fetched_epoch);
   if (end.epoch < 0 || wanted.fetch_offset < log.log_start_offset()) {
     error = ErrorCode::kOffsetOutOfRange;
     return std::nullopt;

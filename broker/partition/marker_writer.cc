@@ -55,7 +55,7 @@ std::vector<transactions::OpenTransaction> MarkerWriter::open_transactions() con
   for (const auto& partition : partitions_.all()) {
     const storage::Log& log = partition->log();
     if (!partition->is_leader() || log.last_stable_offset() == log.log_end_offset()) continue;
-    for (const storage::ActiveProducer& producer : log.producers().active()) {
+    for (const storage::ActiveProducer& producer : log.active_producers()) {
       if (producer.transaction_start_offset < 0) continue;
       open.push_back({partition->name(), producer.producer_id,
                       static_cast<std::int16_t>(producer.producer_epoch), producer.coordinator_epoch,

@@ -11,6 +11,7 @@
 #include "records/legacy/up_conversion.h"
 #include "storage/damage/log_repair.h"
 #include "storage/directories/reserved_file_system.h"
+#include "storage/log/log_tiering.h"
 #include "storage/remote/restoration.h"
 
 namespace barnabas::broker {
@@ -95,7 +96,7 @@ void note_rewrite(storage::AppendInfo& info, ByteView payload, const BatchView& 
 
 storage::StorageResult<void> append_lowering_epochs(storage::Log& log, std::span<const BatchView> batches) {
   for (const BatchView& batch : batches) {
-    if (batch.leader_epoch() >= 0 && batch.leader_epoch() < log.leader_epochs().latest())
+    if (batch.leader_epoch() >= 0 && batch.leader_epoch() < log.latest_epoch())
       if (auto done = log.assign_epoch(batch.leader_epoch()); !done) return done;
     if (auto done = storage::append_copies(log, {&batch, 1}); !done) return done;
   }
@@ -103,7 +104,7 @@ storage::StorageResult<void> append_lowering_epochs(storage::Log& log, std::span
 }
 
 bool repeats_lost_batch(storage::Log& log, const BatchView& batch) {
-  const auto producer = log.producers().find(batch.producer_id());
+  const auto producer = log.find_producer(batch.producer_id());
   if (!producer || producer->epoch != batch.producer_epoch() || !producer->has_batches()) return false;
   // Sequences have 31 bits, and wrap around.
   const bool is_earlier =
@@ -118,7 +119,7 @@ bool is_in_backup(const storage::Log& log, const TopicRules& rules) {
 
 bool may_lack_stored_records(const storage::Log& log, const TopicRules& rules) {
   if (log.remote_tier() == nullptr) return false;
-  const std::int32_t latest = log.leader_epochs().latest();
+  const std::int32_t latest = log.latest_epoch();
   if (rules.restored_epoch > 0) return latest < rules.restored_epoch;
   const bool is_empty = latest < 0 && log.log_start_offset() == log.log_end_offset();
   return (rules.log->is_tiered && is_empty) ||
@@ -162,7 +163,7 @@ void Partition::apply(const controller::PartitionImage& image) {
   bool is_new_epoch = false;
   // After an unclean shutdown, the recovered records may not be synced yet. An error takes the directory
   // offline.
-  if (leads && !is_leader() && !is_durable(log_->log_end_offset())) (void)log_->journal().commit();
+  if (leads && !is_leader() && !is_durable(log_->log_end_offset())) (void)log_->commit();
   {
     const ExclusiveLock changing(role_mutex_);
     if (is_retired()) return;
@@ -202,8 +203,7 @@ void Partition::apply(const controller::PartitionImage& image) {
       watermark_->stop_leading();
       // Without epochs (records of old formats) the leader cannot detect a divergence, so only committed
       // records are kept. A failed truncation takes the directory offline.
-      if (image.leader >= 0 && log_->leader_epochs().latest() < 0)
-        (void)log_->truncate_to(log_->high_watermark());
+      if (image.leader >= 0 && log_->latest_epoch() < 0) (void)log_->truncate_to(log_->high_watermark());
     }
     // A reader that sees the new epoch must not take this replica for a leader that serves.
     if (awaits) role_ = Role::kAwaitsRemotePart;
@@ -254,7 +254,7 @@ ErrorCode Partition::check_replica(std::int32_t current_leader_epoch) const {
 Result<storage::VerificationGuard, ErrorCode> Partition::begin_verification(
     const storage::VerificationRequest& request) {
   if (!takes_appends()) return unexpected(ErrorCode::kNotLeaderOrFollower);
-  return log_->producers().begin_verification(request);
+  return log_->begin_verification(request);
 }
 
 std::optional<AppendRefusal> Partition::refuse_append(const TopicRules& rules,
@@ -470,7 +470,7 @@ std::optional<controller::LeaderlessLog> Partition::leaderless_log() const {
   std::int64_t end = log_->log_end_offset();
   const auto damage = log_->is_damaged() ? log_->damage() : std::nullopt;
   if (damage && damage->to >= end) end = std::min(end, damage->last_from);
-  std::vector<storage::EpochEntry> epochs = log_->leader_epochs().entries();
+  std::vector<storage::EpochEntry> epochs = log_->epochs();
   // No checksum covers a batch's epoch, and one that is too high would win the election.
   std::erase_if(epochs, [&now](const storage::EpochEntry& entry) { return entry.epoch > now.leader_epoch; });
   if (end < log_->log_end_offset())
@@ -489,7 +489,7 @@ std::optional<controller::LeaderlessLog> Partition::leaderless_log() const {
 }
 
 Partition::Position Partition::position() const {
-  Position now{log_->log_end_offset(), log_->leader_epochs().latest(), log_->inventory().stored_log_start()};
+  Position now{log_->log_end_offset(), log_->latest_epoch(), log_->stored_log_start()};
   // The leader sends no consumer here for the records before it.
   if (const auto damage = storage::lacks_only_oldest(*log_) ? log_->damage() : std::nullopt)
     now.log_start_offset = std::max(now.log_start_offset, damage->to);
@@ -560,7 +560,7 @@ Result<void, AppendRefusal> Partition::truncate(std::int32_t leader_epoch,
   return as_follower(leader_epoch, [&]() -> storage::StorageResult<void> {
     std::int64_t target = std::min(epoch.end_offset, log_->log_end_offset());
     if (epoch.epoch >= 0) {
-      const storage::EpochEndOffset own = log_->leader_epochs().end_offset_for(epoch.epoch);
+      const storage::EpochEndOffset own = log_->end_of_epoch(epoch.epoch);
       // Without that epoch here, the logs part at the end of an earlier one, and the next fetch finds out
       // where.
       if (own.end_offset >= 0)
@@ -581,10 +581,10 @@ storage::StorageResult<void> Partition::cut_damage() {
 Result<void, AppendRefusal> Partition::follow_start(std::int32_t leader_epoch, std::int64_t start) {
   return as_follower(leader_epoch, [&]() -> storage::StorageResult<void> {
     start = std::min(start, log_->log_end_offset());
-    if (start <= log_->inventory().stored_log_start() || !can_copy()) return {};
+    if (start <= log_->stored_log_start() || !can_copy()) return {};
     log_->raise_high_watermark(start);
     if (auto deleted = log_->delete_records_before(start); !deleted) return std::unexpected(deleted.error());
-    return log_->inventory().store();
+    return log_->store_inventory();
   });
 }
 

@@ -70,7 +70,7 @@ class OpenTransactions {
       if (const auto entries = segment->aborted())
         aborted.insert(aborted.end(), entries->begin(), entries->end());
     for (const auto& [producer_id, offset] : first_offsets_) {
-      const auto producer = log.producers().find(producer_id);
+      const auto producer = log.find_producer(producer_id);
       const std::int64_t open_from = producer ? producer->transaction_first_offset : -1;
       if (open_from >= 0 && open_from <= offset) continue;
       const bool was_aborted = std::any_of(aborted.begin(), aborted.end(), [&](const auto& entry) {

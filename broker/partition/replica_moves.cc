@@ -91,7 +91,7 @@ void ReplicaMoves::step(const TopicPartition& partition, Stage stage) {
   if (complete && !*complete) return;
   // The exchange then has little left to write, while appends wait.
   if (complete)
-    if (auto done = move->copy->flusher().flush(); !done) complete = std::unexpected(done.error());
+    if (auto done = move->copy->flush(); !done) complete = std::unexpected(done.error());
   if (complete && stage == Stage::kCopying) return report(partition, *move);
   if (complete)
     if (auto done = environment_.logs.finish_move(partition); !done) complete = std::unexpected(done.error());

@@ -59,7 +59,7 @@ bool overtakes_retry(const ProduceService& service, const Partition& partition, 
   if (is_admitted && (!is_new_leader || batch->sequence == 0)) return false;
   const storage::Log& log = partition.log();
   const std::int64_t producer = batch->stream.producer_id;
-  if (log.producers().find(producer) || is_planned(planned, partition, *batch)) return false;
+  if (log.find_producer(producer) || is_planned(planned, partition, *batch)) return false;
   return !is_admitted || (producer >= service.first_producer_id && !storage::may_have_expired(log, producer));
 }
 
@@ -70,7 +70,7 @@ bool follows_refused_batch(const ProduceService& service, const PlannedWrite& wr
 
 bool overtakes_refused_batch(const ProduceService& service, const PlannedWrite& write) {
   return !service.retries->empty() && follows_refused_batch(service, write) &&
-         !write.partition->log().producers().find(records::BatchView(write.payload).producer_id());
+         !write.partition->log().find_producer(records::BatchView(write.payload).producer_id());
 }
 
 void expect_retry(const ProduceService& service, const PlannedWrite& write, ErrorCode error) {

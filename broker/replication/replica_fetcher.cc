@@ -41,21 +41,21 @@ constexpr std::int64_t kAskEarliest = -2;
 // The offset at which a log must end before it can follow in this epoch. The leader cannot check batches
 // with a higher epoch, so only the committed ones stay.
 std::int64_t end_for_epoch(const storage::Log& log, std::int32_t leader_epoch) {
-  for (const storage::EpochEntry& entry : log.leader_epochs().entries())
+  for (const storage::EpochEntry& entry : log.epochs())
     if (entry.epoch > leader_epoch) return std::max(entry.start_offset, log.high_watermark());
   return log.log_end_offset();
 }
 
 bool needs_sync(const Partition& partition, const Partition::Copied& copied) {
-  return !partition.log().inventory().is_start_stored() ||
+  return !partition.log().is_start_stored() ||
          (!copied.records.empty() && !partition.is_durable(partition.log().log_end_offset()));
 }
 
 // A failure takes the log offline, or leaves the start to ReplicaFetcher::ask_starts().
 void sync_copy(Partition& partition) {
   storage::Log& log = partition.log();
-  if (!log.inventory().is_start_stored()) (void)log.inventory().store();
-  if (!partition.is_durable(log.log_end_offset())) (void)log.journal().commit();
+  if (!log.is_start_stored()) (void)log.store_inventory();
+  if (!partition.is_durable(log.log_end_offset())) (void)log.commit();
 }
 
 void add_question(protocol::ListOffsetsRequest& request, const TopicPartition& name,
@@ -154,7 +154,7 @@ std::optional<WantedRecords> ReplicaFetcher::wanted(const Source& source, Time n
   if (source.partition->log().is_offline()) return std::nullopt;
   if (environment_.is_aside && environment_.is_spared_by(*source.partition)) return std::nullopt;
   // A full replica only reports its end, and only to a leader that may need it to find the committed records.
-  const bool is_full = source.partition->log().folder().lacks_space();
+  const bool is_full = source.partition->log().lacks_space();
   if (is_full && (source.answered_reports >= kMaxReports || source.next_report > now ||
                   !source.partition->lacks_in_sync()))
     return std::nullopt;
@@ -389,9 +389,8 @@ void ReplicaFetcher::note_copy(Source& source, const Partition::Copied& copied,
     if (copied.records.empty()) session_.reset();
     // The log has refused a lower epoch. If its own last one is above the leader's, that is no surprise.
     if (done.error().error == ErrorCode::kFencedLeaderEpoch && !source.lowers_epoch_from)
-      source.lowers_epoch_from = partition.log().leader_epochs().latest() > source.leader_epoch
-                                     ? time()
-                                     : time() + kRefusalOfLowerEpoch;
+      source.lowers_epoch_from =
+          partition.log().latest_epoch() > source.leader_epoch ? time() : time() + kRefusalOfLowerEpoch;
     if (done.error().error != ErrorCode::kNotLeaderOrFollower) pause(source, done.error().message);
     return;
   }
@@ -429,8 +428,7 @@ void ReplicaFetcher::ask_starts(Time now) {
   for (const ReplicaKey& key : due_) {
     const Source& source = sources_.at(key);
     const storage::Log& log = source.partition->log();
-    if (log.folder().lacks_space() || !log.inventory().is_start_stored())
-      asked.emplace(source.partition->name(), source);
+    if (log.lacks_space() || !log.is_start_stored()) asked.emplace(source.partition->name(), source);
   }
   next_starts_ = asked.empty() ? now + kStartsInterval : Time::max();
   if (asked.empty()) return;
@@ -512,7 +510,7 @@ void ReplicaFetcher::match_range(const ReplicaKey& key, std::int32_t leader_epoc
         const std::int64_t new_end = std::min(end, end_for_epoch(partition->log(), leader_epoch));
         const auto done = is_behind ? partition->restart(leader_epoch, start)
                                     : partition->truncate(leader_epoch, {-1, new_end});
-        const bool keeps_higher_epoch = done && partition->log().leader_epochs().latest() > leader_epoch;
+        const bool keeps_higher_epoch = done && partition->log().latest_epoch() > leader_epoch;
         fetcher_logger.warn("The leader of ", partition->name(), " has offsets ", start, " to ", end,
                             ", this replica ended at ", own_end, ": continuing at ",
                             partition->log().log_end_offset(),

@@ -6,6 +6,7 @@
 #include "common/contains.h"
 #include "protocol/messages/fetch_request.h"
 #include "protocol/replica_ids.h"
+#include "storage/log/log_tiering.h"
 
 namespace barnabas::broker {
 namespace {
@@ -67,7 +68,7 @@ storage::StorageResult<bool> ReplicaPatch::go_on(const controller::MetadataImage
     if (!question->response) return false;
     question_.reset();
     const auto own_epoch = [&log](std::int64_t offset) {
-      return offset < log.log_end_offset() ? log.leader_epochs().epoch_of(offset) : std::nullopt;
+      return offset < log.log_end_offset() ? log.epoch_of(offset) : std::nullopt;
     };
     SourceAnswer answer;
     if (const auto& response = *question->response)
@@ -81,10 +82,10 @@ storage::StorageResult<bool> ReplicaPatch::go_on(const controller::MetadataImage
   // Retention has made the question obsolete.
   if (wanted_ && *wanted_ < log.local_start_offset()) wanted_.reset();
   // No segment can be replaced during a move to another directory.
-  if (!wanted_ && may_write && !log.folder().is_moving()) {
+  if (!wanted_ && may_write && !log.is_moving()) {
     if (const auto is_complete = advance(state); is_complete != false) return is_complete;
   } else if (!wanted_) {
-    if (!may_write && !log.folder().is_moving()) waits_ = 0;  // another patch may end at any moment
+    if (!may_write && !log.is_moving()) waits_ = 0;  // another patch may end at any moment
     wait();
     // The replica must learn soon whether it should yield to another one.
     if (source_ < 0 && storage::lacks_only_oldest(log)) wanted_ = asked_offset_ = log.log_start_offset();

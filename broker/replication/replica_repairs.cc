@@ -7,6 +7,7 @@
 #include "common/logging.h"
 #include "controller/features.h"
 #include "controller/managers/cluster_view.h"
+#include "storage/log/log_tiering.h"
 
 namespace barnabas::broker {
 namespace {

@@ -52,7 +52,7 @@ void Replication::role_changed(const std::shared_ptr<Partition>& partition) {
   const bool is_copied = known != copied_.end();
   if (is_copied && from && known->second.from == *from) {
     // An idle replica would stay in the fetch session, and join the in-sync ones again and again.
-    if (partition->log().is_damaged() || partition->log().folder().lacks_space())
+    if (partition->log().is_damaged() || partition->log().lacks_space())
       known->second.fetcher->refresh(*partition);
     return;
   }

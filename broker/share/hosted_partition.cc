@@ -9,6 +9,7 @@
 #include "broker/share/offset_reset.h"
 #include "common/logging.h"
 #include "storage/files/cached_reads.h"
+#include "storage/log/log_tiering.h"
 #include "storage/log/remote_tier.h"
 
 namespace barnabas::share {

@@ -9,6 +9,7 @@
 #include "common/resources/side_by_side.h"
 #include "storage/backup/first_format.h"
 #include "storage/backup/log_download.h"
+#include "storage/log/log_tiering.h"
 #include "storage/remote/restoration.h"
 
 namespace barnabas::broker {
@@ -65,7 +66,7 @@ class LeaderLoad {
   storage::StoreResult<void> finish() {
     storage::Log& log = partition_.log();
     // Before lead_after(), which holds up changes of the metadata.
-    auto led = log.flusher().flush();
+    auto led = log.flush();
     const std::int64_t end = log.log_end_offset();
     const std::int64_t next =
         is_own() ? parts_.read_offsets.next_offset(partition_.name(), end, end > own_end_) : 0;

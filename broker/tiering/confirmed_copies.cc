@@ -5,6 +5,7 @@
 
 #include "broker/tiering/replica_starts.h"
 #include "common/strings/text.h"
+#include "storage/log/log_tiering.h"
 #include "storage/remote/remote_reader.h"
 
 namespace barnabas::broker {
@@ -78,7 +79,7 @@ void set_confirmed(TieringParts& parts, storage::Log& log, const storage::Cleani
   // A power loss must not keep the deletion of a segment and lose the record of its copy.
   if (const auto events =
           parts.partitions.find(topic->id, event_partition(remote.partition(), topic->partition_count())))
-    if (!(*events)->log().flusher().flush_to((*events)->log().log_end_offset())) return;
+    if (!(*events)->log().flush_to((*events)->log().log_end_offset())) return;
   storage::StoreResult<Buffer> producers;
   if (const auto last = log.is_damaged() ? remote.at_or_after(end - 1) : std::nullopt;
       last && last->end == end) {

@@ -7,6 +7,7 @@
 #include "broker/tiering/leader_questions.h"
 #include "client/admin/cluster.h"
 #include "common/strings/text.h"
+#include "storage/log/log_tiering.h"
 
 namespace barnabas::broker {
 namespace {
@@ -99,7 +100,7 @@ storage::StoreResult<bool> LeaderTasks::delete_some() {
   auto garbage = uploader_.garbage(log, parts_.released());
   if (!is_current()) return false;
   // The new log start must be durable first.
-  if (auto done = log.inventory().store(); !done) return storage::unavailable(done.error().message);
+  if (auto done = log.store_inventory(); !done) return storage::unavailable(done.error().message);
   // Otherwise a restore would miss these segments. A full store refuses the write, but needs the deletion.
   if (log.config()->is_tiered) (void)store_state();
   const bool has_segments = !garbage.empty();

@@ -4,6 +4,7 @@
 #include "client/admin/offsets.h"
 #include "common/logging.h"
 #include "common/strings/text.h"
+#include "storage/log/log_tiering.h"
 #include "storage/remote/restoration.h"
 
 namespace barnabas::broker {

@@ -8,6 +8,7 @@
 #include "broker/tiering/replica_starts.h"
 #include "common/logging.h"
 #include "coordinators/internal_topics.h"
+#include "storage/log/log_tiering.h"
 #include "storage/remote/tiering_rules.h"
 
 namespace barnabas::broker {
@@ -106,7 +107,7 @@ void TieredStorage::round() {
     const bool is_tiered = partition->rules()->log->is_tiered;
     if (partition->awaits_remote_part()) {
       const storage::Log& log = partition->log();
-      const bool is_restored = log.size_bytes() > 0 && log.leader_epochs().latest() >= 0;
+      const bool is_restored = log.size_bytes() > 0 && log.latest_epoch() >= 0;
       if (partition->rules()->restored_epoch > 0 || loads_own_backup(*partition)) {
         if (!is_tiered) begin_leading(partition);
       } else if (!is_tiered || is_restored || (!has_topic && log.tiering().is_original())) {
@@ -164,7 +165,7 @@ void TieredStorage::tend(const std::shared_ptr<Partition>& partition) {
 bool TieredStorage::loads_own_backup(const Partition& partition) const {
   const storage::Log& log = partition.log();
   return parts_.has_backup() && !parts_.cluster().is_zero() && !log.tiering().is_original() &&
-         (log.leader_epochs().latest() < 0 || log.tiering().is_loading());
+         (log.latest_epoch() < 0 || log.tiering().is_loading());
 }
 
 void TieredStorage::begin_leading(const std::shared_ptr<Partition>& partition) {

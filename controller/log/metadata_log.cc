@@ -10,7 +10,7 @@
 #include "storage/log/log.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/segment.h"
-#include "storage/recovery/log_loader.h"
+#include "storage/recovery/open_log.h"
 
 namespace barnabas::controller {
 
@@ -137,7 +137,7 @@ storage::StorageResult<void> MetadataLog::open_log(const std::string& directory,
                                {.is_always_synced = true, .refuses_damage = refuses_damage});
   if (!log) return unexpected(std::move(log.error()));
   log_ = std::move(*log);
-  return log_->folder().sync_metadata();
+  return log_->sync_metadata();
 }
 
 MetadataResult<void> MetadataLog::open_trial() {
@@ -260,7 +260,7 @@ MetadataResult<void> MetadataLog::cut_at_loss(bool keeps_start) {
   const auto damage = log_->damage();
   const bool keeps_some = (!damage || damage->from == offset) && offset > log_->log_start_offset();
   auto done = keeps_some ? log_->truncate_to(offset) : log_->truncate_fully_and_start_at(offset);
-  if (done) done = log_->flusher().flush();
+  if (done) done = log_->flush();
   if (!done) return failed("metadata log", done.error());
   if (auto given_up = storage::LogRepair(*log_).give_up(); !given_up)
     return failed("metadata log", given_up.error());
@@ -271,7 +271,7 @@ MetadataResult<void> MetadataLog::cut_at_loss(bool keeps_start) {
 bool MetadataLog::is_behind(const SnapshotId& snapshot) const {
   const bool has_records = log_->log_end_offset() > log_->log_start_offset();
   return snapshot.end_offset > log_->log_end_offset() ||
-         (has_records && snapshot.epoch > log_->leader_epochs().latest());
+         (has_records && snapshot.epoch > log_->latest_epoch());
 }
 
 MetadataResult<void> MetadataLog::check_snapshots() {
@@ -319,10 +319,10 @@ MetadataResult<void> MetadataLog::append(ByteView bytes, std::int32_t epoch) {
 }
 
 MetadataResult<void> MetadataLog::flush() {
-  if (auto done = log_->flusher().flush(); !done)
+  if (auto done = log_->flush(); !done)
     return error_in("flush of the metadata log", write_error(done.error()));
   // Lets the next start tell damage from a torn end. The records are durable even if this fails.
-  (void)log_->inventory().store();
+  (void)log_->store_inventory();
   return {};
 }
 
@@ -335,7 +335,7 @@ std::int64_t MetadataLog::start_offset() const {
 }
 
 LogEnd MetadataLog::end() const {
-  LogEnd end{log_->log_end_offset(), log_->leader_epochs().latest()};
+  LogEnd end{log_->log_end_offset(), log_->latest_epoch()};
   if (end.offset == log_->log_start_offset() && !snapshots_.empty()) end.epoch = snapshots_.back().epoch;
   end.epoch = std::max(end.epoch, 0);
   return end;
@@ -407,7 +407,7 @@ MetadataResult<Buffer> MetadataLog::read(std::int64_t offset, std::int64_t bytes
 }
 
 LogEnd MetadataLog::end_of_epoch(std::int32_t epoch) const {
-  const storage::EpochEndOffset end = log_->leader_epochs().end_offset_for(epoch);
+  const storage::EpochEndOffset end = log_->end_of_epoch(epoch);
   return {end.end_offset, end.epoch};
 }
 

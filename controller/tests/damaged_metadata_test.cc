@@ -5,7 +5,7 @@
 #include "common/strings/text.h"
 #include "controller/tests/harness.h"
 #include "storage/log/log.h"
-#include "storage/recovery/log_loader.h"
+#include "storage/recovery/open_log.h"
 
 namespace barnabas::controller {
 namespace {

@@ -7,9 +7,11 @@ A quoted include starts at the project's root; its first part is a folder that t
 allowed to use. Rows with two parts apply to the inner folders of one folder; tests may include any neighbor.
 If such a row allows whole folders, the inner folder is a layer of its own.
 Headers that take seconds to compile must not reach a folder through the headers of another one.
+No folder but storage sees the mutexes and parts of a log.
 Among the clients of a cluster, each kind of request is built in one place.
 Namespaces follow folders.
 """
+import functools
 import re
 import sys
 from pathlib import Path
@@ -17,6 +19,7 @@ from pathlib import Path
 INCLUDE = re.compile(r'^\s*#\s*include\s+(?:"([^"]+)"|<([^>]+)>)')
 # These add one to three seconds to every file that includes them.
 HEAVY = re.compile(r"^(regex|iostream|nlohmann/json\.hpp|boost/beast(/|\.hpp).*)$")
+PRIVATE = {f"storage/log/{name}.h" for name in ("log_parts", "log_folder", "log_flusher", "log_journal")}
 CLIENTS = ("client/", "services/", "tools/", "apps/", "proxy/http/", "node/seed/", "node/test_controls/")
 # A variable, a temporary, an alias or a template argument, but no reference, constant or returned value.
 NEW_REQUEST = re.compile(r"protocol::(\w+Request)(?: \w+[;{]|[;({>])")
@@ -107,30 +110,22 @@ def includes(text):
     return [match[1] or match[2] for match in map(INCLUDE.match, text.splitlines()) if match]
 
 
-def check_heavy(files):
-    """Finds includes of another folder's headers that include a heavy one; `files` is {path from root:
-    text}."""
+def check_reach(files):
+    """Finds includes of another folder's headers that bring a heavy or a private one; `files` is {path from
+    root: text}."""
     found = {name: includes(text) for name, text in files.items()}
 
-    def heavy_in(header, seen):
-        """Returns the heavy header that `header` includes, directly or indirectly, or None."""
-        for one in found.get(header, []):
-            if HEAVY.match(one):
-                return one
-            if one not in seen:
-                deeper = heavy_in(one, seen | {one})
-                if deeper:
-                    return deeper
-        return None
+    @functools.cache
+    def brought_by(header):
+        """Returns the heavy and private headers among `header` and all that it includes."""
+        if HEAVY.match(header) or header in PRIVATE:
+            return {header}
+        return set().union(*map(brought_by, found.get(header, [])))
 
-    problems = []
-    for name, ours in found.items():
-        for header in ours:
-            if header in found and header.split("/")[0] != name.split("/")[0]:
-                heavy = heavy_in(header, {header})
-                if heavy and heavy not in ours:
-                    problems.append(f"{name}: {header} drags in <{heavy}>")
-    return problems
+    return [f"{name}: {header} brings {one}, which is {'private' if one in PRIVATE else 'heavy'}"
+            for name, ours in found.items()
+            for header in ours if header in found and header.split("/")[0] != name.split("/")[0]
+            for one in sorted(brought_by(header)) if one in PRIVATE or one not in ours]
 
 
 def check_requests(files):
@@ -155,7 +150,7 @@ def main(root):
                 files[name] = text
                 problems += check_file(name, text, layers) + check_neighbours(name, text, layers)
                 problems += check_namespaces(name, text)
-    problems += check_heavy(files) + check_requests(files)
+    problems += check_reach(files) + check_requests(files)
     print("\n".join(problems))
     print(f"{len(files)} files read, {len(problems)} breaches")
     return 1 if problems or not files else 0

@@ -59,10 +59,17 @@ class Layers(unittest.TestCase):
 
     def test_heavy_header_does_not_leave_its_folder(self):
         files = {"admin/json.h": "#include <nlohmann/json.hpp>\n", "admin/a.h": '#include "admin/json.h"\n'}
-        self.assertEqual(layers_test.check_heavy(files), [])
+        self.assertEqual(layers_test.check_reach(files), [])
         files["apps/main.cc"] = '#include "admin/a.h"\n'
-        self.assertEqual(layers_test.check_heavy(files),
-                         ["apps/main.cc: admin/a.h drags in <nlohmann/json.hpp>"])
+        self.assertEqual(layers_test.check_reach(files),
+                         ["apps/main.cc: admin/a.h brings nlohmann/json.hpp, which is heavy"])
+
+    def test_parts_of_a_log_do_not_leave_storage(self):
+        files = {"storage/log/log_parts.h": "", "storage/a.h": '#include "storage/log/log_parts.h"\n'}
+        self.assertEqual(layers_test.check_reach(files), [])
+        for header in ("storage/a.h", "storage/log/log_parts.h"):
+            self.assertEqual(layers_test.check_reach({**files, "broker/b.cc": f'#include "{header}"\n'}),
+                             [f"broker/b.cc: {header} brings storage/log/log_parts.h, which is private"])
 
     def test_request_is_built_in_one_place(self):
         built = "protocol::CreateTopicsRequest request;"

@@ -4,7 +4,7 @@
 #include "node/restore/backup_state.h"
 #include "node/simulation/clients/requests.h"
 #include "storage/backup/log_download.h"
-#include "storage/recovery/log_loader.h"
+#include "storage/recovery/open_log.h"
 
 namespace barnabas::node::simulation {
 namespace {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "storage/backup/committed_batches.h"
+#include "storage/log/log_tiering.h"
 
 namespace barnabas::storage {
 namespace {
@@ -47,7 +48,7 @@ StoreResult<bool> LogBackup::look(const RemoteLog* remote) {
   const bool has_changed = target != looked_end_ || start != draft_.start;
   draft_.start = start;
   draft_.from = std::max(from, start);
-  draft_.tiered_epoch = start < from ? log_.leader_epochs().epoch_of(from - 1).value_or(-1) : -1;
+  draft_.tiered_epoch = start < from ? log_.epoch_of(from - 1).value_or(-1) : -1;
   const auto last = start < from && remote != nullptr ? remote->at_or_after(from - 1) : std::nullopt;
   draft_.tiered_last = last ? last->id : Uuid();
   draft_.tiered_bytes = last ? remote->bytes_below(from) : 0;
@@ -87,7 +88,7 @@ StoreResult<bool> LogBackup::ends_like_log(const Run& run) const {
   if (!bytes) return std::unexpected(bytes.error());
   const auto batches = leading_batches(*bytes);
   return !batches.empty() && batches[0].next_offset() == run.end && batches[0].crc() == run.last_crc &&
-         log_.leader_epochs().epoch_of(run.end - 1).value_or(run.last_epoch) == run.last_epoch;
+         log_.epoch_of(run.end - 1).value_or(run.last_epoch) == run.last_epoch;
 }
 
 void LogBackup::restart() {
@@ -243,7 +244,7 @@ StoreResult<std::optional<Chunk>> LogBackup::read(Side side, std::int64_t max_by
     }
     // No checksum covers a batch's epoch, and a wrong one would stop the restore.
     for (const records::BatchView& batch : batches)
-      if (const auto epoch = log_.leader_epochs().epoch_of(batch.last_offset()))
+      if (const auto epoch = log_.epoch_of(batch.last_offset()))
         records::set_leader_epoch(
             std::span(*bytes).subspan(static_cast<std::size_t>(batch.bytes().data() - bytes->data()),
                                       batch.size_in_bytes()),

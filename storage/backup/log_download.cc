@@ -5,6 +5,7 @@
 #include "storage/backup/committed_batches.h"
 #include "storage/backup/stored_segments.h"
 #include "storage/damage/log_repair.h"
+#include "storage/log/log_parts.h"
 
 namespace barnabas::storage {
 
@@ -29,7 +30,7 @@ StoreResult<void> LogDownload::append(std::vector<records::BatchView> batches, s
     if (auto done = append_copies(log_, batches); !done || start <= log_.log_start_offset()) return done;
     log_.raise_high_watermark(start);
     if (auto done = log_.delete_records_before(start); !done) return std::unexpected(done.error());
-    return log_.inventory().store();
+    return log_.store_inventory();
   });
 }
 
@@ -46,10 +47,10 @@ StoreResult<void> LogDownload::add_segments(const RemotePartition& source, const
 // Each open transaction may have been aborted there, and must not commit with the producer's next one.
 StoreResult<void> LogDownload::lose(LostOffsets lost, std::int64_t start) {
   LogRepair(log_).note_loss({lost.first, lost.second, "the backup lacks them"});
-  log_.health().report_damage();
-  const std::int32_t epoch = std::max(log_.leader_epochs().latest(), 0);
+  log_.parts().health.report_damage();
+  const std::int32_t epoch = std::max(log_.latest_epoch(), 0);
   std::vector<ChunkEntry::Marker> aborts;
-  for (const ActiveProducer& producer : log_.producers().active())
+  for (const ActiveProducer& producer : log_.active_producers())
     if (producer.transaction_start_offset >= 0 && lost.first < lost.second)
       aborts.push_back(
           {--lost.second, producer.producer_id, static_cast<std::int16_t>(producer.producer_epoch)});

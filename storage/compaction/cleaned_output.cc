@@ -3,6 +3,8 @@
 
 #include <limits>
 
+#include "storage/log/log_parts.h"
+
 namespace barnabas::storage {
 namespace {
 
@@ -60,20 +62,20 @@ StorageResult<void> CleanedOutput::add(Buffer rewritten) {
 
 StorageResult<void> CleanedOutput::add_aborted(const AbortedEntry& entry) {
   if (auto done = segments_.back()->note_aborted(entry); !done)
-    return std::unexpected(log_.folder().report_io_error(done.error()));
+    return std::unexpected(log_.parts().folder.report_io_error(done.error()));
   return {};
 }
 
 StorageResult<void> CleanedOutput::write() {
   Segment& segment = *segments_.back();
   auto file = segment.file();
-  if (!file) return std::unexpected(log_.folder().report_io_error(file.error()));
+  if (!file) return std::unexpected(log_.parts().folder.report_io_error(file.error()));
   if (auto done = (*file)->write_at(segment.size(), pieces_); !done)
-    return std::unexpected(log_.folder().report_io_error(done.error()));
+    return std::unexpected(log_.parts().folder.report_io_error(done.error()));
   for (const Added& batch : added_) {
     if (auto done = segment.note_batch(segment.size(), batch.size, batch.last_offset, batch.max_timestamp);
         !done)
-      return std::unexpected(log_.folder().report_io_error(done.error()));
+      return std::unexpected(log_.parts().folder.report_io_error(done.error()));
     segment.set_size(segment.size() + batch.size);
   }
   bytes_ += added_bytes_;
@@ -95,7 +97,7 @@ StorageResult<void> CleanedOutput::finish(std::int64_t modified_ms) {
     if (done) done = segment->files().sync_log();
     if (done) done = segment->files().sync_indexes();
     if (done) done = segment->files().set_modified_ms(modified_ms);
-    if (!done) return std::unexpected(log_.folder().report_io_error(done.error()));
+    if (!done) return std::unexpected(log_.parts().folder.report_io_error(done.error()));
     segment->set_durable(true);
   }
   return {};

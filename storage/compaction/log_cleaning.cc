@@ -14,6 +14,7 @@
 #include "storage/compaction/chunk_reader.h"
 #include "storage/compaction/compacted_offsets.h"
 #include "storage/compaction/segment_swap.h"
+#include "storage/log/log_parts.h"
 
 namespace barnabas::storage {
 namespace {
@@ -45,22 +46,22 @@ StorageResult<CleaningReport> LogCleaning::run() {
   report_.map_utilization = static_cast<double>(keys_.size()) / static_cast<double>(keys_.capacity());
   const auto groups =
       group_segments(segments_between(plan_.view.segments, 0, report_.end), *config_, plan_.end);
-  if (!groups) return std::unexpected(log_.folder().report_io_error(groups.error()));
+  if (!groups) return std::unexpected(log_.parts().folder.report_io_error(groups.error()));
   const auto recalled = [this] {
-    const MutexLock swap(log_.locks().swap());
-    return log_.producers().recall(log_.segment_list().copy());
+    const MutexLock swap(log_.parts().locks.swap());
+    return log_.parts().producers.recall(log_.parts().segments.copy());
   }();
   if (auto done = proceed(0); !done) return std::unexpected(done.error());
-  if (!recalled) return std::unexpected(log_.folder().report_io_error(recalled.error()));
+  if (!recalled) return std::unexpected(log_.parts().folder.report_io_error(recalled.error()));
   // The current state is sufficient: later batches are written after the range that is cleaned.
-  for (const ActiveProducer& producer : log_.producers().active()) {
+  for (const ActiveProducer& producer : log_.active_producers()) {
     LastRecord& last = producers_[producer.producer_id];
     last.epoch = static_cast<std::int16_t>(producer.producer_epoch);
     if (producer.last_data_offset >= 0) last.data_offset = producer.last_data_offset;
-    if (const auto known = log_.producers().find(producer.producer_id); known && known->has_batches())
+    if (const auto known = log_.find_producer(producer.producer_id); known && known->has_batches())
       last.repeatable_from = known->batches().front().last_offset;
   }
-  epochs_ = log_.leader_epochs().entries();
+  epochs_ = log_.epochs();
   CleanedTransactions transactions;
   transactions.add_aborted(aborted_);
   for (const SegmentRun& group : *groups)
@@ -336,7 +337,7 @@ std::unexpected<StorageError> LogCleaning::read_failure(const Segment& segment, 
   if (error.code == EBADMSG) log_.suspect(segment.base_offset());
   if (error.code == EBADMSG || error.code == EINVAL)
     return fail(StorageErrorCode::kCorruptRecord, concat(segment.path(".log"), ": ", error.to_string()));
-  return std::unexpected(log_.folder().report_io_error(error));
+  return std::unexpected(log_.parts().folder.report_io_error(error));
 }
 
 std::unexpected<StorageError> LogCleaning::corrupt(std::int64_t offset, std::string_view why) const {

@@ -4,6 +4,7 @@
 
 #include "common/logging.h"
 #include "storage/damage/segment_check.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/removed_segments.h"
 #include "storage/log/segment.h"
 
@@ -47,11 +48,11 @@ StorageResult<void> repair_indexes(Log& log, const SegmentPtr& segment) REQUIRES
   if (*sound) return {};
   log_check_logger.warn("Rebuilding the damaged indexes of ", segment->path(".log"));
   {
-    const MutexLock writer(log.locks().writer());
-    if (segment == log.segment_list().for_writer().back())
-      if (auto done = log.roll_to(log.log_end_offset()); !done) return done;
+    const MutexLock writer(log.parts().locks.writer());
+    if (segment == log.parts().segments.for_writer().back())
+      if (auto done = roll_to(log, log.log_end_offset()); !done) return done;
   }
-  if (auto done = segment->rebuild_indexes(); !done) return log.folder().io_failure(done.error());
+  if (auto done = segment->rebuild_indexes(); !done) return log.parts().folder.io_failure(done.error());
   return {};
 }
 
@@ -60,22 +61,22 @@ StorageResult<void> repair_indexes(Log& log, const SegmentPtr& segment) REQUIRES
 StorageResult<CheckedPart> check_records(Log& log, std::int64_t offset, std::int64_t max_bytes) {
   if (auto done = notice_removed_segments(log, offset); !done) return std::unexpected(done.error());
   // Keeps truncations and compactions away, whose work would look like damage.
-  const MutexLock swap(log.locks().swap());
+  const MutexLock swap(log.parts().locks.swap());
   CleaningView view;
   LeaderEpochCache epochs;
   std::int64_t size = 0;
   std::size_t index = 0;
   {
-    const MutexLock state(log.locks().state());
-    if (log.folder().is_closed() || log.is_offline())
+    const MutexLock state(log.parts().locks.state());
+    if (log.parts().folder.is_closed() || log.is_offline())
       return fail(StorageErrorCode::kClosed, log.partition().to_string());
-    view = {log.segment_list().all(), log.segment_list().truncations(), log.local_start_offset(),
+    view = {log.parts().segments.all(), log.parts().segments.truncations(), log.local_start_offset(),
             log.log_end_offset()};
     offset = std::max(offset, view.log_start_offset);
     if (view.segments.empty() || offset >= view.log_end_offset) return CheckedPart{view.log_end_offset, 0};
     index = view.index_of(offset);
     size = view.segments[index]->size();
-    epochs = log.leader_epochs().cache();
+    epochs = log.parts().epochs.cache();
   }
   Segment& segment = *view.segments[index];
   const FileRange whole{0, size, segment.base_offset(), view.end_of(index)};
@@ -84,10 +85,11 @@ StorageResult<CheckedPart> check_records(Log& log, std::int64_t offset, std::int
   // Only a segment with gaps is worth a second reading.
   if (findings && findings->is_complete && !findings->damage && index + 1 < view.segments.size() &&
       (log.config()->cleanup_compact || segment.order().has_gaps())) {
-    if (!segment.offsets_sum()) log.inventory().note_news();
+    if (!segment.offsets_sum()) log.parts().inventory.note_news();
     findings = check_offsets(segment, whole, *findings);
   }
-  if (!findings && findings.error().is_too_many_files()) return log.folder().io_failure(findings.error());
+  if (!findings && findings.error().is_too_many_files())
+    return log.parts().folder.io_failure(findings.error());
   if (!findings) {
     // An unreadable segment counts as damage of this log. The log directory stays online.
     if (findings.error().is_not_found()) (void)segment.files().create_log();
@@ -95,9 +97,9 @@ StorageResult<CheckedPart> check_records(Log& log, std::int64_t offset, std::int
   }
   if (findings->damage) {
     keep_inside(*findings->damage, whole.end_offset - 1);
-    log.health().note_damage(*findings->damage);
-    const auto stored = log.inventory().write(INT64_MAX, {}, true);
-    log.health().report_damage();
+    log.note_damage(*findings->damage);
+    const auto stored = log.parts().inventory.write(INT64_MAX, {}, true);
+    log.parts().health.report_damage();
     if (!stored) return std::unexpected(stored.error());
   } else if (findings->is_complete) {
     if (auto done = repair_indexes(log, view.segments[index]); !done) return std::unexpected(done.error());

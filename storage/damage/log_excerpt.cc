@@ -10,6 +10,7 @@
 #include "storage/compaction/batch_filter.h"
 #include "storage/compaction/compacted_offsets.h"
 #include "storage/compaction/key_hash.h"
+#include "storage/log/log_tiering.h"
 
 namespace barnabas::storage {
 namespace {

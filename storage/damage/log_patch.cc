@@ -7,6 +7,7 @@
 #include "storage/compaction/segment_swap.h"
 #include "storage/damage/producer_replay.h"
 #include "storage/damage/salvage.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/partition_folder.h"
 
 namespace barnabas::storage {
@@ -38,10 +39,10 @@ StorageResult<void> LogPatch::prepare() {
   if (const CleaningView view = log_.cleaning_view();
       !view.segments.empty() && view.segments.back()->base_offset() < until_)
     if (const auto rolled = log_.roll(); !rolled) return std::unexpected(rolled.error());
-  if (auto done = log_.flusher().flush(); !done) return done;
+  if (auto done = log_.flush(); !done) return done;
   if (auto done = repair_.mark_removed(); !done) return done;
   view_ = log_.cleaning_view();
-  epochs_ = log_.leader_epochs().copy();
+  epochs_ = log_.parts().epochs.copy();
   offset_ = follows_guide_ ? 0 : damage_.from;
   if (view_->segments.empty()) return {};
   skip_removed_segments();
@@ -268,7 +269,7 @@ StorageResult<void> LogPatch::set_aside_dropped() {
   for (const FileRange& range : dropped) bytes += range.end_position - range.position;
   if (auto done = check_room(repair_.files(), log_.directory(), bytes); !done) return done;
   if (auto kept = set_aside(repair_.files(), log_.directory(), *rewrite_->file, dropped); !kept)
-    return std::unexpected(log_.folder().report_io_error(kept.error()));
+    return std::unexpected(log_.parts().folder.report_io_error(kept.error()));
   const std::int64_t first = dropped.front().offset;
   log_patch_logger.warn(
       "The repair of ", log_.partition(), " has moved records between the offsets ", first, " and ",
@@ -335,7 +336,7 @@ StorageResult<bool> LogPatch::replace_source() {
     // A start would take the result for incomplete beside these names.
     const auto renamed = written.files().change_suffix(".patch.deleted");
     auto file = renamed ? written.file() : std::unexpected(renamed.error());
-    if (!file) return std::unexpected(log_.folder().report_io_error(file.error()));
+    if (!file) return std::unexpected(log_.parts().folder.report_io_error(file.error()));
     rewrite.content.file = std::move(*file);
     rewrite.content.bytes = written.size();
     const auto replaced = repair_.replace_with_markers(*view_, rewrite.source, rewrite.content);
@@ -359,7 +360,7 @@ StorageResult<LogPatch::State> LogPatch::end_segment() {
       if (auto kept = set_aside(repair_.files(), log_.directory(), range.offset, *rewrite.file,
                                 range.position, range.end_position);
           !kept)
-        return std::unexpected(log_.folder().report_io_error(kept.error()));
+        return std::unexpected(log_.parts().folder.report_io_error(kept.error()));
     // Readers stay away from a segment until its transaction index is right.
     if (follows_guide_) {
       if (log_.damage() != damage_) return State::kOutdated;

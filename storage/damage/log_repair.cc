@@ -8,7 +8,9 @@
 #include "common/strings/text.h"
 #include "storage/damage/producer_replay.h"
 #include "storage/damage/salvage.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/log_retention.h"
+#include "storage/log/log_truncation.h"
 #include "storage/log/partition_folder.h"
 #include "storage/log/segment.h"
 
@@ -25,8 +27,8 @@ constexpr std::string_view kLossName = "barnabas.lost";
 }  // namespace
 
 StorageResult<void> LogRepair::store(std::optional<Damage> damage) {
-  log_.health().set_damage(std::move(damage));
-  return log_.inventory().write(INT64_MAX, {}, true);
+  log_.parts().health.set_damage(std::move(damage));
+  return log_.parts().inventory.write(INT64_MAX, {}, true);
 }
 
 StorageResult<std::int64_t> LogRepair::first_record() const {
@@ -52,10 +54,11 @@ StorageResult<std::int64_t> LogRepair::first_record() const {
 StorageResult<void> LogRepair::mark_removed() {
   if (!lacks_only_oldest(log_)) return {};
   const std::string text = concat(log_.damage().value_or(Damage()).to, '\n');
-  const MutexLock swap(log_.locks().swap());  // keeps the directory in its place
-  if (log_.folder().is_closed()) return {};
+  const MutexLock swap(log_.parts().locks.swap());  // keeps the directory in its place
+  if (log_.parts().folder.is_closed()) return {};
   const auto done = replace_file(files(), join_path(log_.directory(), kRemovedName), as_bytes(text));
-  return done || done.error().is_no_space() ? StorageResult<void>() : log_.folder().io_failure(done.error());
+  return done || done.error().is_no_space() ? StorageResult<void>()
+                                            : log_.parts().folder.io_failure(done.error());
 }
 
 StorageResult<void> LogRepair::begin_at(std::int64_t offset) {
@@ -67,7 +70,7 @@ StorageResult<void> LogRepair::begin_at(std::int64_t offset) {
   // The empty segments go at once, because retention would delete files that are put back in their place.
   if (were_removed)
     if (auto done = enforce_retention(log_); !done) return std::unexpected(done.error());
-  return log_.inventory().store();
+  return log_.store_inventory();
 }
 
 bool LogRepair::can_patch() const {
@@ -77,9 +80,10 @@ bool LogRepair::can_patch() const {
 }
 
 StorageResult<Damage> LogRepair::widen(std::int64_t from, std::int64_t to) {
-  const MutexLock swap(log_.locks().swap());
+  const MutexLock swap(log_.parts().locks.swap());
   const auto known = log_.damage();
-  if (log_.folder().is_closed() || !known) return fail(StorageErrorCode::kClosed, "the log has changed");
+  if (log_.parts().folder.is_closed() || !known)
+    return fail(StorageErrorCode::kClosed, "the log has changed");
   Damage wider = *known;
   wider.from = std::min(wider.from, from);
   if (wider.copying) wider.copying->from = wider.from;
@@ -98,7 +102,7 @@ StorageResult<bool> LogRepair::replace_with_markers(const CleaningView& view,
   if (now.truncations != view.truncations || std::ranges::count(now.segments, segment) == 0) return false;
   const std::int64_t end = now.end_of(now.index_of(segment->base_offset()));
   SalvagePlan plan{
-      segment, {0, content.bytes, segment->base_offset(), end}, end, end, log_.leader_epochs().copy()};
+      segment, {0, content.bytes, segment->base_offset(), end}, end, end, log_.parts().epochs.copy()};
   plan.patched = &content;
   return salvage_segment(log_, log_.environment(), now, plan);
 }
@@ -115,10 +119,10 @@ StorageResult<bool> LogRepair::end_patch(const Damage& patched, const std::optio
                                       log_.environment().producer_expiration_ms};
   // This can take long, so only the segments that are new by then are read under the locks.
   auto is_settled = replay.read_closed(limits);
-  const MutexLock swap(log_.locks().swap());
-  const MutexLock writer(log_.locks().writer());
+  const MutexLock swap(log_.parts().locks.swap());
+  const MutexLock writer(log_.parts().locks.writer());
   view = log_.cleaning_view();
-  if (log_.folder().is_closed() || log_.damage() != patched || view.truncations != before.truncations ||
+  if (log_.parts().folder.is_closed() || log_.damage() != patched || view.truncations != before.truncations ||
       log_.directory() != directory ||
       std::ranges::mismatch(before.segments, view.segments).in1 != before.segments.end())
     return false;
@@ -126,29 +130,28 @@ StorageResult<bool> LogRepair::end_patch(const Damage& patched, const std::optio
   const auto read = is_settled && !*is_settled ? replay.read_active(limits) : IoResult<void>();
   if (!is_settled || !read) {
     const IoError& error = is_settled ? read.error() : is_settled.error();
-    if (error.code != EBADMSG) return log_.folder().io_failure(error);
-    log_.health().note_damage(
-        {replay.offset(), view.end_of(view.index_of(replay.offset())), error.to_string()});
+    if (error.code != EBADMSG) return log_.parts().folder.io_failure(error);
+    log_.note_damage({replay.offset(), view.end_of(view.index_of(replay.offset())), error.to_string()});
     return false;
   }
-  if (auto done = replay.store(); !done) return log_.folder().io_failure(done.error());
+  if (auto done = replay.store(); !done) return log_.parts().folder.io_failure(done.error());
   if (!*is_settled) {
-    log_.producers().set_snapshot_offset(
-        std::min(log_.producers().snapshot_offset(), view.segments.back()->base_offset()));
-    const MutexLock state(log_.locks().state());
-    if (!replay.agrees_with(log_.producers().state())) {
-      log_.producers().state() = replay.producers();
-      log_.producers().state().set_end_offset(view.log_end_offset);
-      log_.producers().state().on_log_start_offset(log_.log_start_offset());
-      log_.producers().state().on_high_watermark(log_.high_watermark());
-      log_.update_stable_offset();
+    log_.parts().producers.set_snapshot_offset(
+        std::min(log_.parts().producers.snapshot_offset(), view.segments.back()->base_offset()));
+    const MutexLock state(log_.parts().locks.state());
+    if (!replay.agrees_with(log_.parts().producers.state())) {
+      log_.parts().producers.state() = replay.producers();
+      log_.parts().producers.state().set_end_offset(view.log_end_offset);
+      log_.parts().producers.state().on_log_start_offset(log_.log_start_offset());
+      log_.parts().producers.state().on_high_watermark(log_.high_watermark());
+      update_stable_offset(log_);
     }
   }
   {
-    const MutexLock state(log_.locks().state());
-    log_.producers().state().reopen_windows();
+    const MutexLock state(log_.parts().locks.state());
+    log_.parts().producers.state().reopen_windows();
   }
-  log_.note_truncation(patched.from);  // compaction looks at these segments again
+  note_truncation(log_, patched.from);  // compaction looks at these segments again
   if (patched.removed_bytes > 0 && view.log_start_offset <= patched.from)
     (void)files().remove_file(join_path(directory, kRemovedName));  // a leftover only keeps deleted segments
   if (auto done = store(rest); !done) return std::unexpected(done.error());
@@ -160,10 +163,10 @@ StorageResult<bool> LogRepair::salvage() {
   if (!known) return true;
   const std::int64_t until = std::max(known->to, known->from + 1);
   // Only closed segments can be replaced.
-  if (const auto all = log_.segment_list().copy(); !all.empty() && all.back()->base_offset() < until)
+  if (const auto all = log_.parts().segments.copy(); !all.empty() && all.back()->base_offset() < until)
     if (const auto rolled = log_.roll(); !rolled) return std::unexpected(rolled.error());
   CleaningView view = log_.cleaning_view();
-  const LeaderEpochCache known_epochs = log_.leader_epochs().copy();
+  const LeaderEpochCache known_epochs = log_.parts().epochs.copy();
   std::map<std::int64_t, ProducerEntry> unended;
   for (std::size_t i = view.index_of(known->from); i + 1 < view.segments.size(); ++i) {
     if (view.segments[i]->base_offset() >= until) break;
@@ -178,7 +181,7 @@ StorageResult<bool> LogRepair::salvage() {
     for (const ProducerEntry& entry : open_in_copies(plan.range.offset)) unended[entry.producer_id] = entry;
     plan.unended = &unended;
     const auto unended_before = unended;
-    plan.lost_no_abort = log_.health().lost_no_abort();
+    plan.lost_no_abort = log_.parts().health.lost_no_abort();
     const auto replaced = salvage_segment(log_, log_.environment(), view, plan);
     if (!replaced || !*replaced) return replaced;
     if (auto done = add_to_snapshot(plan.range.offset, unended_before); !done)
@@ -196,11 +199,11 @@ StorageResult<bool> LogRepair::give_up(std::int64_t offset) {
   const std::optional<Damage> known = log_.damage();
   if (!known) return true;
   if (const auto is_salvaged = salvage(); !is_salvaged || !*is_salvaged) return is_salvaged;
-  const MutexLock swap(log_.locks().swap());
-  if (log_.folder().is_closed() || log_.damage() != known) return false;
+  const MutexLock swap(log_.parts().locks.swap());
+  if (log_.parts().folder.is_closed() || log_.damage() != known) return false;
   if (log_.tiering().has_remote_part())
     if (auto done = store_first_snapshot(); !done) return std::unexpected(done.error());
-  log_.note_truncation(known->from);  // compaction looks at these segments again
+  note_truncation(log_, known->from);  // compaction looks at these segments again
   std::optional<Damage> rest;
   if (offset > known->from) rest = Damage{known->from, std::min(offset, known->to), known->cause};
   if (rest) rest->removed_bytes = known->removed_bytes;
@@ -210,12 +213,12 @@ StorageResult<bool> LogRepair::give_up(std::int64_t offset) {
 
 StorageResult<void> LogRepair::leave_to_copies() {
   {
-    const MutexLock swap(log_.locks().swap());
+    const MutexLock swap(log_.parts().locks.swap());
     std::optional<Damage> rest = log_.damage();
-    if (log_.folder().is_closed() || !rest || rest->copying) return {};
+    if (log_.parts().folder.is_closed() || !rest || rest->copying) return {};
     const std::int64_t end = std::max(rest->to, rest->from + 1);
     std::int64_t start = -1;
-    for (const auto& segment : log_.segment_list().copy())
+    for (const auto& segment : log_.parts().segments.copy())
       if (start < end && segment->base_offset() <= log_.tiering().copied_end())
         start = segment->base_offset();
     // The copies may end inside a damaged segment, which the salvage then splits.
@@ -223,8 +226,8 @@ StorageResult<void> LogRepair::leave_to_copies() {
     if (has_rest) start = log_.tiering().copied_end();
     if (start <= rest->from) return {};
     {
-      const MutexLock state(log_.locks().state());
-      log_.offsets().advance_local_start(start);
+      const MutexLock state(log_.parts().locks.state());
+      log_.parts().offsets.advance_local_start(start);
     }
     rest->from = start;
     rest->last_from = std::max(rest->last_from, start);
@@ -250,7 +253,7 @@ StorageResult<void> LogRepair::store_first_snapshot() {
   const Buffer copied = log_.tiering().copied_producers_at(start);
   const auto done = replace_file(files(), snapshot_path(log_.directory(), start),
                                  copied.empty() ? prefix->producers : copied);
-  return done ? StorageResult<void>() : log_.folder().io_failure(done.error());
+  return done ? StorageResult<void>() : log_.parts().folder.io_failure(done.error());
 }
 
 StorageResult<void> LogRepair::add_to_snapshot(std::int64_t offset,
@@ -263,7 +266,7 @@ StorageResult<void> LogRepair::add_to_snapshot(std::int64_t offset,
         known == nullptr || known->transaction_first_offset != entry.transaction_first_offset)
       producers->add_open_transaction(id, entry.transaction_first_offset);
   const auto done = replace_file(files(), snapshot_path(log_.directory(), offset), producers->to_snapshot());
-  return done ? StorageResult<void>() : log_.folder().io_failure(done.error());
+  return done ? StorageResult<void>() : log_.parts().folder.io_failure(done.error());
 }
 
 std::int64_t LogRepair::end_after_truncation() const {
@@ -275,9 +278,9 @@ std::int64_t LogRepair::end_after_truncation() const {
 }
 
 StorageResult<void> LogRepair::truncate() {
-  const MutexLock swap(log_.locks().swap());
-  const MutexLock writer(log_.locks().writer());
-  if (auto done = log_.folder().check_open(); !done) return done;
+  const MutexLock swap(log_.parts().locks.swap());
+  const MutexLock writer(log_.parts().locks.writer());
+  if (auto done = log_.parts().folder.check_open(); !done) return done;
   const std::optional<Damage> known = log_.damage();
   if (!known || known->copying) return {};
   const CleaningView view = log_.cleaning_view();
@@ -286,43 +289,45 @@ StorageResult<void> LogRepair::truncate() {
   std::int64_t needed = 0;
   for (std::size_t i = first; i < view.segments.size(); ++i) needed += view.segments[i]->size();
   if (auto done = check_room(files(), log_.directory(), needed); !done) return done;
-  if (auto done = log_.journal().leave(); !done) return done;
+  if (auto done = log_.parts().journal.leave(); !done) return done;
   Damage truncated = *known;
   truncated.committed_end = std::max(truncated.committed_end, log_.high_watermark());
   truncated.removed_bytes = 0;
   // Keeps all readers away meanwhile.
-  log_.health().set_damage(Damage{std::min(offset, truncated.from), view.log_end_offset, truncated.cause,
-                                  std::nullopt, truncated.last_from, truncated.committed_end});
-  if (auto done = log_.inventory().write(offset, {}, true); !done) return done;
+  log_.parts().health.set_damage(Damage{std::min(offset, truncated.from), view.log_end_offset,
+                                        truncated.cause, std::nullopt, truncated.last_from,
+                                        truncated.committed_end});
+  if (auto done = log_.parts().inventory.write(offset, {}, true); !done) return done;
   for (std::size_t i = view.segments.size(); i-- > first;) {
     Segment& segment = *view.segments[i];
     const std::int64_t bytes = segment.size();
     // An empty segment may have the indexes of the records that it has lost.
     if (auto done = segment.move_records_to(bytes > 0 ? segment.path(kCutSuffix) : std::string()); !done)
-      return log_.folder().fatal_failure(done.error());
-    log_.segment_list().subtract_bytes(bytes);
+      return log_.parts().folder.fatal_failure(done.error());
+    log_.parts().segments.subtract_bytes(bytes);
   }
-  if (auto done = log_.truncate_locked(offset); !done) return done;
+  if (auto done = truncate_locked(log_, offset); !done) return done;
   {
     // After a power loss, the damaged records must not return to a log that counts as cut.
-    const MutexLock flusher(log_.locks().flusher());
+    const MutexLock flusher(log_.parts().locks.flusher());
     // The replica then starts from the object store, which knows the open transactions.
-    if (first == 0 && log_.tiering().has_remote_part() && log_.producers().snapshot_offset() < offset)
-      if (auto done = log_.restart_at(log_.log_start_offset()); !done) return done;
-    log_.folder().note_new_names();
-    if (auto done = log_.flusher().flush_locked(FlushExtent::kActiveIndexes); !done) return done;
+    if (first == 0 && log_.tiering().has_remote_part() && log_.parts().producers.snapshot_offset() < offset)
+      if (auto done = restart_at(log_, log_.log_start_offset()); !done) return done;
+    log_.parts().folder.note_new_names();
+    if (auto done = log_.parts().flusher.flush_locked(FlushExtent::kActiveIndexes); !done) return done;
   }
   truncated.copying = Copying{offset};
   return store(std::move(truncated));
 }
 
 StorageResult<void> LogRepair::end_copying(bool is_complete) {
-  const MutexLock swap(log_.locks().swap());
-  if (const auto known = log_.damage(); log_.folder().is_closed() || !known || !known->copying) return {};
+  const MutexLock swap(log_.parts().locks.swap());
+  if (const auto known = log_.damage(); log_.parts().folder.is_closed() || !known || !known->copying)
+    return {};
   const auto entries = files().list(log_.directory());
-  if (!entries) return log_.folder().io_failure(entries.error());
+  if (!entries) return log_.parts().folder.io_failure(entries.error());
   // The old segments go only when their copies are on disk.
-  if (auto done = log_.flusher().flush(); !done) return done;
+  if (auto done = log_.flush(); !done) return done;
   for (const DirectoryEntry& entry : *entries) {
     if (!entry.name.ends_with(kCutSuffix)) continue;
     const std::string path = join_path(log_.directory(), entry.name);
@@ -331,14 +336,14 @@ StorageResult<void> LogRepair::end_copying(bool is_complete) {
       continue;
     }
     if (auto done = files().rename(path, path + ".damaged"); !done)
-      return log_.folder().io_failure(done.error());
+      return log_.parts().folder.io_failure(done.error());
     log_repair_logger.warn("Keeping ", path, ".damaged, which may have records that the other replicas lack");
   }
   return store(std::nullopt);
 }
 
 StorageResult<std::optional<Damage>> LogRepair::find_fillers(std::int64_t from, std::int64_t to) const {
-  const MutexLock swap(log_.locks().swap());
+  const MutexLock swap(log_.parts().locks.swap());
   const CleaningView view = log_.cleaning_view();
   from = std::max(from, log_.log_start_offset());
   std::optional<Damage> fillers;
@@ -346,11 +351,11 @@ StorageResult<std::optional<Damage>> LogRepair::find_fillers(std::int64_t from, 
     const Segment& segment = *view.segments[i];
     if (segment.base_offset() >= to) break;
     const auto file = segment.file();
-    if (!file) return log_.folder().io_failure(file.error());
+    if (!file) return log_.parts().folder.io_failure(file.error());
     BatchScanner scanner(**file, 0, segment.size(), BatchScanner::Depth::kHeaders, 64 << 10);
     for (auto outcome = scanner.next(); !outcome || *outcome == ScanOutcome::kBatch;
          outcome = scanner.next()) {
-      if (!outcome) return log_.folder().io_failure(outcome.error());
+      if (!outcome) return log_.parts().folder.io_failure(outcome.error());
       const records::BatchView& batch = scanner.batch();
       if (is_filler(batch) && batch.next_offset() > from && batch.base_offset() < to)
         add_damage(fillers, {batch.base_offset(), batch.next_offset(), "records were lost earlier"});
@@ -406,7 +411,7 @@ StorageResult<void> append_copies(Log& log, std::span<const records::BatchView> 
   const Damage known = lost ? log.damage().value_or(Damage()) : Damage();
   if (lost && !known.copying && (lost->from < known.from || lost->to > known.to)) {
     LogRepair(log).note_loss(*lost);
-    log.health().report_damage();
+    log.parts().health.report_damage();
   }
   if (!batches.empty() && batches.front().base_offset() < log.log_end_offset() &&
       batches.front().next_offset() > log.log_end_offset()) {
@@ -414,7 +419,7 @@ StorageResult<void> append_copies(Log& log, std::span<const records::BatchView> 
     if (is_filler(first)) {
       // The source has lost records that this log has.
       const Buffer rest = filler_batch(log.log_end_offset(), first.next_offset(),
-                                       std::max(first.leader_epoch(), log.leader_epochs().latest()));
+                                       std::max(first.leader_epoch(), log.latest_epoch()));
       const records::BatchView filler(rest);
       if (auto done = log.append_as_follower({&filler, 1}); !done) return std::unexpected(done.error());
       batches = batches.subspan(1);
@@ -436,9 +441,9 @@ StorageResult<void> append_copies(Log& log, std::span<const records::BatchView> 
     if (auto written = log.append_as_follower(batches.subspan(from, to - from)); !written)
       return std::unexpected(written.error());
     if (jumps) {
-      const MutexLock swap(log.locks().swap());
-      const MutexLock flusher(log.locks().flusher());
-      if (auto done = log.flusher().sync_gap(); !done) return done;
+      const MutexLock swap(log.parts().locks.swap());
+      const MutexLock flusher(log.parts().locks.flusher());
+      if (auto done = log.parts().flusher.sync_gap(); !done) return done;
     }
     from = to;
   }

@@ -10,6 +10,7 @@
 #include "storage/compaction/cleaned_output.h"
 #include "storage/compaction/segment_swap.h"
 #include "storage/damage/producer_replay.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/partition_folder.h"
 #include "storage/log/segment.h"
 
@@ -179,7 +180,7 @@ class Salvager {
     SoundBatches batches(*file_, kept);
     for (auto hole = holes_.begin();;) {
       const auto batch = batches.next();
-      if (!batch) return std::unexpected(log_.folder().report_io_error(batch.error()));
+      if (!batch) return std::unexpected(log_.parts().folder.report_io_error(batch.error()));
       for (; hole != holes_.end() && (*batch == nullptr || hole->range.position < batches.position()); ++hole)
         if (auto done = bridge(*hole); !done) return done;
       if (*batch == nullptr) break;
@@ -207,7 +208,7 @@ class Salvager {
     if (auto done = set_aside(environment_.files, log_.directory(), range.offset, *file_, range.position,
                               range.end_position);
         !done)
-      return std::unexpected(log_.folder().report_io_error(done.error()));
+      return std::unexpected(log_.parts().folder.report_io_error(done.error()));
     if (range.end_offset > range.offset)
       salvager_logger.warn(segment_.path(".log"), " has lost the offsets from ", range.offset, " to ",
                            range.end_offset - 1, ". The intact records are kept");

@@ -5,6 +5,7 @@
 
 #include "common/logging.h"
 #include "common/strings/text.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/segment.h"
 
 namespace barnabas::storage {
@@ -25,7 +26,7 @@ StorageResult<const records::BatchView*> SalvageReader::next() {
     if (!batch && batch.error().code == ENOTSUP)
       return fail(StorageErrorCode::kUnsupportedFormat,
                   concat(segment_->path(".log"), " has ", batch.error().what));
-    if (!batch) return std::unexpected(log_.folder().report_io_error(batch.error()));
+    if (!batch) return std::unexpected(log_.parts().folder.report_io_error(batch.error()));
     if (const auto& skipped = batches_->skipped()) {
       if (damages_++ == 0) first_damage_ = skipped->offset;
       salvage_logger.error("Skipping ", skipped->end_position - skipped->position,
@@ -55,7 +56,7 @@ StorageResult<bool> SalvageReader::open_segment() {
     const std::int64_t from = segment == segment_ ? segment_bytes_ : 0;
     auto file = segment->file();
     if (!file && file.error().is_not_found() && segment->files().are_deleted()) continue;
-    if (!file) return std::unexpected(log_.folder().report_io_error(file.error()));
+    if (!file) return std::unexpected(log_.parts().folder.report_io_error(file.error()));
     segment_ = segment;
     segment_bytes_ = segment->size();
     // Read after the size, so that it includes the batches of an append in between.

@@ -4,6 +4,7 @@
 
 #include "common/logging.h"
 #include "common/strings/text.h"
+#include "storage/log/log_parts.h"
 
 namespace barnabas::storage {
 namespace {
@@ -39,10 +40,10 @@ void LogCheckpoints::flush_together(LogDirectory& directory, FunctionRef<bool(co
   // A log may move at any time. The flush itself notices a move after its beginning.
   std::vector<std::pair<Log*, LogFlusher::JointFlush>> begun;
   for (const auto& log : logs)
-    if (const auto flush = log->flusher().begin_joint_flush(); flush && is_in(*log, directory))
+    if (const auto flush = log->parts().flusher.begin_joint_flush(); flush && is_in(*log, directory))
       begun.emplace_back(log.get(), *flush);
   if (begun.empty() || !sync_file_system(directory)) return;
-  for (const auto& [log, flush] : begun) log->flusher().end_joint_flush(flush);
+  for (const auto& [log, flush] : begun) log->parts().flusher.end_joint_flush(flush);
 }
 
 void LogCheckpoints::flush_all() {
@@ -53,7 +54,7 @@ void LogCheckpoints::flush_all() {
     for (const auto& log : table_.logs_in(*directory)) ends.emplace_back(log, log->log_end_offset());
     flush_together(*directory, [](const Log&) { return true; });
     for (const auto& [log, end] : ends)
-      if (const auto done = log->flusher().flush_to(end);
+      if (const auto done = log->flush_to(end);
           !done && done.error().code != StorageErrorCode::kClosed && !log->is_offline())
         checkpoints_logger.error("Cannot flush ", log->partition(), ": ", done.error().to_string());
   }
@@ -62,27 +63,27 @@ void LogCheckpoints::flush_all() {
 // Syncs the metadata of new partitions, which creation does not sync.
 void LogCheckpoints::sync_new_partitions(LogDirectory& directory) {
   std::vector<std::shared_ptr<Log>> created = table_.logs_in(directory);
-  std::erase_if(created, [](const auto& log) { return !log->folder().has_unsynced_metadata(); });
+  std::erase_if(created, [](const auto& log) { return !log->parts().folder.has_unsynced_metadata(); });
   if (!syncs_together(directory, created.size())) {
     for (const auto& log : created)
-      if (log_dirs_.failed(directory, log->folder().sync_metadata())) return;
+      if (log_dirs_.failed(directory, log->sync_metadata())) return;
     return;
   }
   if (!sync_file_system(directory)) return;
   for (const auto& log : created) {
-    const MutexLock flusher(log->locks().flusher());  // which a move holds
-    if (is_in(*log, directory)) log->folder().metadata_was_synced();
+    const MutexLock flusher(log->parts().locks.flusher());  // which a move holds
+    if (is_in(*log, directory)) log->parts().folder.metadata_was_synced();
   }
 }
 
 void LogCheckpoints::write_recovery_points(LogDirectory& directory) {
   OffsetMap recovery_points, start_offsets;
   for (const auto& log : table_.logs_in(directory)) {
-    recovery_points[log->partition()] = log->flusher().recovery_start();
-    const std::int64_t first = log->segment_list().first_base_offset();
+    recovery_points[log->partition()] = log->parts().flusher.recovery_start();
+    const std::int64_t first = log->parts().segments.first_base_offset();
     // Without an entry, the log starts at its first segment.
     if (log->log_start_offset() > first || log->config()->is_tiered ||
-        (first > 0 && log->folder().has_unsynced_names()))
+        (first > 0 && log->parts().folder.has_unsynced_names()))
       start_offsets[log->partition()] = log->log_start_offset();
   }
   for (const auto& [partition, options] : table_.unloaded_in(directory)) {
@@ -107,7 +108,7 @@ void LogCheckpoints::store_recovery_points() {
   for (const auto& directory : log_dirs_.all())
     if (directory->is_online() && directory->holds_partitions) sync_new_partitions(*directory);
   for (const auto& log : table_.logs())
-    if (auto done = log->inventory().store(); !done && !log->is_offline())
+    if (auto done = log->store_inventory(); !done && !log->is_offline())
       checkpoints_logger.error("Cannot write the inventory of ", log->partition(), ": ",
                                done.error().to_string());
   const MutexLock lock(mutex_);
@@ -155,8 +156,8 @@ StorageResult<void> LogCheckpoints::forget(LogDirectory& directory, const TopicP
 bool LogCheckpoints::close_logs(LogDirectory& directory) {
   const auto logs = table_.logs_in(directory);
   const auto changed = std::count_if(logs.begin(), logs.end(), [](const auto& log) {
-    const MutexLock writer(log->locks().writer());
-    return log->segment_list().is_touched() || log->flusher().has_unsynced_data();
+    const MutexLock writer(log->parts().locks.writer());
+    return log->parts().segments.is_touched() || log->parts().flusher.has_unsynced_data();
   });
   const bool sync_all = syncs_together(directory, static_cast<std::size_t>(changed));
   for (const auto& log : logs)

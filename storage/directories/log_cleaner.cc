@@ -9,6 +9,7 @@
 #include "common/resources/memory_shares.h"
 #include "common/strings/text.h"
 #include "storage/compaction/segment_swap.h"
+#include "storage/log/log_parts.h"
 
 namespace barnabas::storage {
 namespace {
@@ -108,7 +109,7 @@ std::optional<CleaningPlan> LogCleaner::plan_of(Log& log, const OffsetMap& check
   std::optional<std::int64_t> checkpoint;
   if (const auto found = checkpoints.find(log.partition()); found != checkpoints.end())
     checkpoint = found->second;
-  const auto truncated_to = log.segment_list().take_lowest_truncation();
+  const auto truncated_to = log.parts().segments.take_lowest_truncation();
   const bool is_truncated_below = truncated_to && checkpoint && *truncated_to < *checkpoint;
   if (is_truncated_below) checkpoint = *truncated_to;
   auto plan = plan_cleaning(log, checkpoint, clock_.wall_ms());
@@ -133,7 +134,7 @@ void LogCleaner::set_horizon(const std::shared_ptr<Log>& log, std::int64_t horiz
 }
 
 bool LogCleaner::is_available(const std::shared_ptr<Log>& log) const {
-  if (log->folder().is_moving() || log->is_damaged()) return false;
+  if (log->is_moving() || log->is_damaged()) return false;
   const MutexLock lock(mutex_);
   return !stopping_ && !in_progress_.contains(log.get()) && !is_uncleanable(log);
 }
@@ -276,14 +277,14 @@ bool LogCleaner::clean(const Job& job, std::launch syncs) {
   // * A recovery must not start inside the sources. The producer snapshots there have transactions whose
   //   markers are now removed, and these transactions would stay open forever.
   const auto settle = [&] {
-    auto done = log.flusher().flush();
+    auto done = log.flush();
     if (done) logs_.checkpoint_recovery_points();
     return done;
   };
   // Starts to write to the disk while the sources are read. settle() repeats the flush and reports its
   // errors.
   std::future<void> early;
-  if (syncs != std::launch::deferred) early = std::async(syncs, [&log] { (void)log.flusher().flush(); });
+  if (syncs != std::launch::deferred) early = std::async(syncs, [&log] { (void)log.flush(); });
   LogCleaning cleaning(log, job.plan, own_limits, clock_.wall_ms(), settle,
                        [this](std::int64_t bytes) { return pace(bytes); });
   const auto report = cleaning.run();

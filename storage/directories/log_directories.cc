@@ -6,6 +6,7 @@
 
 #include "common/logging.h"
 #include "common/strings/text.h"
+#include "storage/log/log_parts.h"
 
 namespace barnabas::storage {
 namespace {
@@ -221,7 +222,7 @@ std::vector<Uuid> LogDirectories::check_space() {
       log_dirs_logger.info("Log directory ", directory->path(), " has free space again");
   }
   // A log may have moved since the last call.
-  for (const auto& log : table_.logs()) log->folder().set_lacks_space(cramped.contains(log.get()));
+  for (const auto& log : table_.logs()) log->parts().folder.set_lacks_space(cramped.contains(log.get()));
   return full;
 }
 

@@ -11,10 +11,11 @@
 #include "common/strings/text.h"
 #include "storage/directories/log_move.h"
 #include "storage/log/inventory.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/recovery/cached_pages.h"
-#include "storage/recovery/log_loader.h"
+#include "storage/recovery/open_log.h"
 #include "storage/recovery/stored_logs.h"
 
 namespace barnabas::storage {
@@ -133,7 +134,7 @@ void LogManager::shutdown(std::int64_t broker_epoch, bool keep_locks) {
   if (loaded_) checkpoints_.stop_cleanly(broker_epoch);
   // A log that could not be closed may be held for longer than the cache of its files exists.
   for (const auto& log : table_.logs())
-    if (!log->folder().is_closed()) log->abandon();
+    if (!log->parts().folder.is_closed()) log->abandon();
   if (!keep_locks) log_dirs_.release_locks();
 }
 
@@ -316,12 +317,13 @@ StorageResult<std::shared_ptr<Log>> LogManager::open_and_replay(LogDirectory& di
   if (!log || name.ends_with(kFuture)) return log;
   // After kill -9, a log that has used the journal from its start may have nothing on disk yet.
   if (directory.journal->has(partition) && (*log)->recovery_point() == 0) {
-    (*log)->folder().note_new_names();
-    if (!(*log)->topic_id().is_zero()) (*log)->folder().note_new_metadata();
+    (*log)->parts().folder.note_new_names();
+    if (!(*log)->topic_id().is_zero()) (*log)->parts().folder.note_new_metadata();
   }
-  if (auto done = (*log)->journal().replay(*directory.journal); !done) return std::unexpected(done.error());
+  if (auto done = (*log)->parts().journal.replay(*directory.journal); !done)
+    return std::unexpected(done.error());
   (*log)->raise_high_watermark(options.high_watermark);
-  (*log)->journal().use(directory.journal.get(), config_.uses_journal);
+  (*log)->parts().journal.use(directory.journal.get(), config_.uses_journal);
   return log;
 }
 
@@ -397,7 +399,8 @@ StorageResult<std::shared_ptr<Log>> LogManager::load_again(const TopicPartition&
     return nullptr;
   }
   if (known != topic_id && !topic_id.is_zero())
-    if (auto done = (*log)->folder().set_topic_id(topic_id); !done) return std::unexpected(done.error());
+    if (auto done = (*log)->parts().folder.set_topic_id(topic_id); !done)
+      return std::unexpected(done.error());
   manager_logger.info("Loaded ", partition, " from ", found.directory->path(), " after an earlier failure");
   table_.replace_unloaded({*log, found.directory});
   return log;
@@ -469,7 +472,7 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
                                                               const Uuid& directory_id, bool is_new) {
   if (auto log = find(partition)) {
     if (!topic_id.is_zero() && log->topic_id() != topic_id)
-      if (auto done = log->folder().set_topic_id(topic_id); !done) return std::unexpected(done.error());
+      if (auto done = log->parts().folder.set_topic_id(topic_id); !done) return std::unexpected(done.error());
     return log;
   }
   const MutexLock creation(creation_);
@@ -516,9 +519,9 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
   // The journal would not restore the mark. On a full disk, the first flush needs the reserve.
   if (config_.uses_journal && !is_successor && !files_.is_shared(path) &&
       files_.has_reserve_for(directory->path(), directory->partition_count + 1))
-    (*log)->journal().use_from_start(*directory->journal);
+    (*log)->parts().journal.use_from_start(*directory->journal);
   else
-    (*log)->journal().use(directory->journal.get(), config_.uses_journal);
+    (*log)->parts().journal.use(directory->journal.get(), config_.uses_journal);
   preferred_.erase(partition);
   table_.add({*log, directory}, Role::kCurrent);
   return log;
@@ -624,7 +627,7 @@ StorageResult<bool> LogManager::begin_move(const TopicPartition& partition, cons
     give_up_folder(*target, partition, directory);
     return std::unexpected(copy.error());
   }
-  current.log->folder().set_moving(true);
+  current.log->parts().folder.set_moving(true);
   table_.add({*copy, target}, Role::kFuture);
   return true;
 }
@@ -641,7 +644,7 @@ StorageResult<void> LogManager::finish_move(const TopicPartition& partition) {
   checkpoints_.store_recovery_points_of(*to.directory);
   if (auto done = continue_in(*from.log, *to.log, directory, retired, to.directory->journal.get()); !done)
     return done;
-  from.log->folder().set_moving(false);
+  from.log->parts().folder.set_moving(false);
   deletions_.add_directory(retired, clock_.monotonic_ms() + from.log->config()->file_delete_delay_ms);
   table_.complete_move(partition);
   checkpoints_.move_cleaner_offset(partition, *from.directory, *to.directory);
@@ -669,7 +672,7 @@ void LogManager::drop_future(const TopicPartition& partition) {
 void LogManager::take_up_moves(const LoadPlan& plan) {
   for (const TopicPartition& partition : moving()) {
     const LogTable::Entry entry = table_.entry_of(partition);
-    if (entry.current) entry.current->log->folder().set_moving(true);
+    if (entry.current) entry.current->log->parts().folder.set_moving(true);
     if (entry.current || entry.unloaded || !log_dirs_.offline_paths().empty()) continue;
     const LogTable::Placed& copy = entry.future.value();
     if (!plan.directory_of || plan.directory_of(partition) != copy.directory->id()) continue;
@@ -680,7 +683,7 @@ void LogManager::take_up_moves(const LoadPlan& plan) {
     }
     manager_logger.info("Completed the move of ", partition, " to ", copy.directory->path());
     copy.directory->has_unsynced_removals = true;
-    copy.log->journal().use(copy.directory->journal.get(), config_.uses_journal);
+    copy.log->parts().journal.use(copy.directory->journal.get(), config_.uses_journal);
     table_.complete_move(partition);
   }
 }
@@ -696,7 +699,7 @@ StorageResult<void> LogManager::flush_for_journal(const LogDirectory& directory,
   Log* log = entry.current ? entry.current->log.get() : nullptr;
   // A log that was deleted or moved needs its entries no longer.
   if (!log || !log->directory().starts_with(join_path(directory.path(), ""))) return {};
-  const auto flushed = log->flusher().flush_to(log->log_end_offset());
+  const auto flushed = log->flush_to(log->log_end_offset());
   return flushed || flushed.error().code == StorageErrorCode::kClosed ? StorageResult<void>() : flushed;
 }
 
@@ -712,7 +715,7 @@ void LogManager::checkpoint_journals(bool only_large) {
     if (const auto until = clock_.monotonic_ms() + kSingleFlushesMs; directory->journal->is_checkpoint_due())
       for (const auto& log : table_.logs_in(*directory))
         if (clock_.monotonic_ms() < until && is_new(*log))
-          (void)log->flusher().flush_to(log->log_end_offset());  // the checkpoint repeats a failed flush
+          (void)log->flush_to(log->log_end_offset());  // the checkpoint repeats a failed flush
     checkpoints_.flush_together(*directory, is_new);
     if (auto done = directory->journal->checkpoint(); !done && !only_large)
       manager_logger.error("Cannot shorten the journal in ", directory->path(), ": ",
@@ -731,7 +734,8 @@ void LogManager::flush_due_logs() {
   checkpoint_journals(true);
   for (const auto& log : logs())
     if (!log->is_offline())
-      if (auto done = log->flusher().flush_if_due(); !done && done.error().code != StorageErrorCode::kClosed)
+      if (auto done = log->parts().flusher.flush_if_due();
+          !done && done.error().code != StorageErrorCode::kClosed)
         manager_logger.error("Cannot flush ", log->partition(), ": ", done.error().to_string());
 }
 
@@ -769,7 +773,7 @@ void LogManager::keep_reserves() {
 }
 
 void LogManager::expire_producers() {
-  for (const auto& log : logs()) log->producers().expire();
+  for (const auto& log : logs()) log->parts().producers.expire();
 }
 
 }  // namespace barnabas::storage

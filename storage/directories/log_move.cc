@@ -5,6 +5,7 @@
 
 #include "common/strings/text.h"
 #include "storage/damage/log_repair.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/partition_folder.h"
 #include "storage/log/segment.h"
 #include "storage/log/sound_batches.h"
@@ -27,11 +28,11 @@ StorageResult<void> cut_to_common(const Log& log, Log& copy) {
     const std::int64_t end = copy.log_end_offset();
     if (end < log.local_start_offset()) return restart();
     std::int64_t common = std::min(end, log.log_end_offset());
-    if (const std::int32_t latest = copy.leader_epochs().latest(); latest >= 0) {
-      EpochEndOffset own = log.leader_epochs().end_offset_for(latest);
-      if (own.epoch < 0) own = log.leader_epochs().end_offset_for(log.leader_epochs().latest());
+    if (const std::int32_t latest = copy.latest_epoch(); latest >= 0) {
+      EpochEndOffset own = log.end_of_epoch(latest);
+      if (own.epoch < 0) own = log.end_of_epoch(log.latest_epoch());
       if (own.epoch < 0) return restart();
-      const EpochEndOffset other = copy.leader_epochs().end_offset_for(own.epoch);
+      const EpochEndOffset other = copy.end_of_epoch(own.epoch);
       common = std::min({common, other.end_offset, own.epoch == other.epoch ? own.end_offset : common});
     }
     if (common >= end) return {};
@@ -44,16 +45,16 @@ StorageResult<void> cut_to_common(const Log& log, Log& copy) {
 StorageResult<Buffer> read_sound(const Log& log, const Segment& segment, std::int64_t size,
                                  std::int64_t offset, std::int64_t end_offset, std::int64_t max_bytes) {
   const auto start = segment.position_before(offset - 1);
-  if (!start) return std::unexpected(log.folder().report_io_error(start.error()));
+  if (!start) return std::unexpected(log.parts().folder.report_io_error(start.error()));
   const auto file = segment.file();
-  if (!file) return std::unexpected(log.folder().report_io_error(file.error()));
+  if (!file) return std::unexpected(log.parts().folder.report_io_error(file.error()));
   SoundBatches batches(**file, {std::min(*start, size), size, segment.base_offset(), end_offset});
   Buffer bytes;
   while (batches.next_offset() < end_offset) {
     const auto batch = batches.next();
     if (!batch && batch.error().code == ENOTSUP)
       return fail(StorageErrorCode::kCorruptRecord, concat(log.partition(), " has records of an old format"));
-    if (!batch) return std::unexpected(log.folder().report_io_error(batch.error()));
+    if (!batch) return std::unexpected(log.parts().folder.report_io_error(batch.error()));
     if (const auto& skipped = batches.skipped(); skipped && skipped->end_offset > offset) {
       log.suspect(skipped->offset);
       return fail(StorageErrorCode::kCorruptRecord,
@@ -71,7 +72,7 @@ StorageResult<Buffer> read_sound(const Log& log, const Segment& segment, std::in
 // At least one batch, if there is any.
 StorageResult<Buffer> read_from(const Log& log, std::int64_t offset, std::int64_t max_bytes) {
   const std::int64_t log_end = log.log_end_offset();  // first, because an append publishes its size before it
-  const auto segments = log.segment_list().copy();
+  const auto segments = log.parts().segments.copy();
   for (auto segment = segments.begin(); segment != segments.end(); ++segment) {
     const auto next = std::next(segment);
     const std::int64_t end = next == segments.end() ? log_end : std::min(log_end, (*next)->base_offset());
@@ -105,13 +106,14 @@ StorageResult<void> exchange_directories(Log& log, Log& copy, const std::string&
   FileSystem& files = log.files();
   const std::string before = log.directory();
   if (auto done =
-          rename_partition_folder(files, log.segment_list().copy(), before, retired, FolderFate::kNeeded);
+          rename_partition_folder(files, log.parts().segments.copy(), before, retired, FolderFate::kNeeded);
       !done)
-    return log.folder().io_failure(done.error());
+    return log.parts().folder.io_failure(done.error());
   if (auto done = files.sync_directory(parent_path(before)); !done)
-    return log.folder().sync_failure(done.error());
+    return log.parts().folder.sync_failure(done.error());
   if (auto done = copy.rename_directory(directory); !done) {
-    if (auto back = files.rename(retired, before); !back) return log.folder().fatal_failure(back.error());
+    if (auto back = files.rename(retired, before); !back)
+      return log.parts().folder.fatal_failure(back.error());
     return done;
   }
   log.environment().deletions.directory_renamed(before, retired);
@@ -121,21 +123,21 @@ StorageResult<void> exchange_directories(Log& log, Log& copy, const std::string&
 StorageResult<void> complete_copy(const Log& log, Log& copy) {
   // A crash at the beginning of the move may have left the copy without the id.
   if (const Uuid id = log.topic_id(); !id.is_zero() && copy.topic_id() != id)
-    if (auto done = copy.folder().set_topic_id(id); !done) return done;
+    if (auto done = copy.parts().folder.set_topic_id(id); !done) return done;
   for (;;) {
     const auto copied = extend_copy(log, copy, kRestChunkBytes);
     if (!copied) return std::unexpected(copied.error());
     if (*copied == 0) break;
   }
-  for (const SegmentPtr& segment : copy.segment_list().copy())
+  for (const SegmentPtr& segment : copy.parts().segments.copy())
     if (log.files().info(segment->path(".log")).value_or(FileInfo()).size < segment->size())
       return fail(StorageErrorCode::kCorruptRecord,
                   concat(segment->path(".log"), " is missing or too short"));
   // What is on disk here must be on disk there before the old files go. That can be far more than the records
   // below the recovery point.
-  if (auto done = copy.flusher().flush(); !done) return done;
+  if (auto done = copy.flush(); !done) return done;
   // A start takes the log start offset from the inventory, not from the checkpoint.
-  return copy.inventory().store();
+  return copy.store_inventory();
 }
 
 struct ReleasedFiles {
@@ -144,12 +146,12 @@ struct ReleasedFiles {
 };
 
 ReleasedFiles release_files(Log& log) {
-  const MutexLock swap(log.locks().swap());
-  const MutexLock writer(log.locks().writer());
-  const MutexLock flusher(log.locks().flusher());
-  log.folder().abandon();
-  const MutexLock state(log.locks().state());
-  return {log.segment_list().exchange({}), log.producers().snapshot_offset()};
+  const MutexLock swap(log.parts().locks.swap());
+  const MutexLock writer(log.parts().locks.writer());
+  const MutexLock flusher(log.parts().locks.flusher());
+  log.parts().folder.abandon();
+  const MutexLock state(log.parts().locks.state());
+  return {log.parts().segments.exchange({}), log.parts().producers.snapshot_offset()};
 }
 
 }  // namespace
@@ -163,7 +165,7 @@ StorageResult<std::int64_t> extend_copy(const Log& log, Log& copy, std::int64_t 
     if (auto done = copy.truncate_fully_and_start_at(log.log_start_offset()); !done)
       return std::unexpected(done.error());
   }
-  if (log.is_damaged() || copy.is_damaged()) copy.health().set_damage(log.damage());
+  if (log.is_damaged() || copy.is_damaged()) copy.parts().health.set_damage(log.damage());
   auto bytes = read_next_for(log, copy, max_bytes);
   if (!bytes) return std::unexpected(bytes.error());
   std::vector<BatchView> batches;
@@ -180,42 +182,42 @@ StorageResult<std::int64_t> extend_copy(const Log& log, Log& copy, std::int64_t 
 
 StorageResult<void> continue_in(Log& log, Log& copy, const std::string& directory, const std::string& retired,
                                 Journal* journal) {
-  const MutexLock swap(log.locks().swap());
-  const MutexLock writer(log.locks().writer());
-  if (auto done = log.folder().check_open(); !done) return done;
+  const MutexLock swap(log.parts().locks.swap());
+  const MutexLock writer(log.parts().locks.writer());
+  if (auto done = log.parts().folder.check_open(); !done) return done;
   if (auto done = complete_copy(log, copy); !done) return done;
-  const MutexLock flusher(log.locks().flusher());
+  const MutexLock flusher(log.parts().locks.flusher());
   if (auto done = exchange_directories(log, copy, directory, retired); !done) return done;
-  log.journal().suspend();
+  log.parts().journal.suspend();
   const std::int64_t copied_end = copy.log_end_offset();
   ReleasedFiles files = release_files(copy);
   std::vector<SegmentPtr> old;
   {
-    const MutexLock state(log.locks().state());
-    old = log.segment_list().exchange(std::move(files.segments));
-    log.folder().set_directory(std::make_shared<const std::string>(directory));
-    log.journal().switch_to(journal);
-    log.leader_epochs().mark_dirty();
-    log.segment_list().note_truncation(std::nullopt);  // ends a compaction of the old files
-    log.offsets().set_recovery_point(copy.recovery_point());
+    const MutexLock state(log.parts().locks.state());
+    old = log.parts().segments.exchange(std::move(files.segments));
+    log.parts().folder.set_directory(std::make_shared<const std::string>(directory));
+    log.parts().journal.switch_to(journal);
+    log.parts().epochs.mark_dirty();
+    log.parts().segments.note_truncation(std::nullopt);  // ends a compaction of the old files
+    log.parts().offsets.set_recovery_point(copy.recovery_point());
   }
   const auto old_directory = std::make_shared<const std::string>(retired);
   for (const SegmentPtr& segment : old) {
     segment->files().set_directory(old_directory);
     segment->files().close();
   }
-  log.producers().set_snapshot_offset(files.last_snapshot_offset);
-  log.inventory().forget();
-  log.segment_list().set_bytes(copy.size_bytes());
-  log.folder().note_new_metadata();
-  log.folder().note_new_names();
-  log.segment_list().touch();
-  log.flusher().note_roll();
-  log.folder().note_rename();
+  log.parts().producers.set_snapshot_offset(files.last_snapshot_offset);
+  log.parts().inventory.forget();
+  log.parts().segments.set_bytes(copy.size_bytes());
+  log.parts().folder.note_new_metadata();
+  log.parts().folder.note_new_names();
+  log.parts().segments.touch();
+  log.parts().flusher.note_roll();
+  log.parts().folder.note_rename();
   // Offsets at the end whose records were compacted away: the name of a new segment preserves them.
-  if (copied_end >= log.log_end_offset() || log.segment_list().for_writer().empty()) return {};
-  if (auto done = log.roll_to(log.log_end_offset()); !done) return done;
-  return log.flusher().sync_gap();
+  if (copied_end >= log.log_end_offset() || log.parts().segments.for_writer().empty()) return {};
+  if (auto done = roll_to(log, log.log_end_offset()); !done) return done;
+  return log.parts().flusher.sync_gap();
 }
 
 }  // namespace barnabas::storage

@@ -8,6 +8,8 @@
 
 namespace barnabas::storage {
 
+class Journal;
+
 // Removes from `copy` what `log` does not have, and appends its next records: one batch or, if they are
 // small, several of up to `max_bytes` together. Returns their bytes; 0 means that the copy is complete.
 StorageResult<std::int64_t> extend_copy(const Log& log, Log& copy, std::int64_t max_bytes);

@@ -1,5 +1,7 @@
 #include "storage/directories/log_table.h"
 
+#include "storage/log/log_parts.h"
+
 namespace barnabas::storage {
 namespace {
 
@@ -64,7 +66,7 @@ void LogTable::set_offline_in(const LogDirectory& directory) const {
   const SharedLock lock(mutex_);
   for (const auto* logs : {&logs_, &futures_})
     for (const auto& [partition, placed] : *logs)
-      if (placed.directory == &directory) placed.log->folder().set_offline();
+      if (placed.directory == &directory) placed.log->parts().folder.set_offline();
 }
 
 bool LogTable::add(const Placed& placed, Role role) {
@@ -80,7 +82,8 @@ std::optional<LogTable::Placed> LogTable::take(const TopicPartition& partition, 
   auto taken = (role == Role::kFuture ? futures_ : logs_).extract(partition);
   if (!taken) return std::nullopt;
   --taken.mapped().directory->partition_count;
-  if (const auto log = logs_.find(partition); log != logs_.end()) log->second.log->folder().set_moving(false);
+  if (const auto log = logs_.find(partition); log != logs_.end())
+    log->second.log->parts().folder.set_moving(false);
   return std::move(taken.mapped());
 }
 

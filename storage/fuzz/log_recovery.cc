@@ -13,8 +13,9 @@
 #include "records/fuzz/mend_checksums.h"
 #include "storage/journal/journal.h"
 #include "storage/log/log.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/log_timestamps.h"
-#include "storage/recovery/log_loader.h"
+#include "storage/recovery/open_log.h"
 #include "storage/simulation/simulated_file_system.h"
 
 namespace barnabas::storage {
@@ -54,7 +55,7 @@ void live(LogEnvironment& environment, const LogOpenOptions& options,
   if (!opened) return;
   Log& log = **opened;
   Journal journal(environment.files, "/data", [](const TopicPartition&) { return StorageResult<void>(); });
-  if (!journal.open(options.clean) || !log.journal().replay(journal)) return;
+  if (!journal.open(options.clean) || !log.parts().journal.replay(journal)) return;
   if (log.log_start_offset() > log.log_end_offset()) std::abort();
   log.set_high_watermark(log.log_end_offset());
   read_all(log);
@@ -63,7 +64,7 @@ void live(LogEnvironment& environment, const LogOpenOptions& options,
   const Buffer batch = builder.build();
   const records::BatchView view{ByteView(batch)};
   const std::int64_t end = log.log_end_offset();
-  const auto written = log.append_as_leader({&view, 1}, log.leader_epochs().latest() + 1);
+  const auto written = log.append_as_leader({&view, 1}, log.latest_epoch() + 1);
   if (written && (written->first_offset != end || log.log_end_offset() != end + 1)) std::abort();
   if (written) log.set_high_watermark(log.log_end_offset());
   read_all(log);

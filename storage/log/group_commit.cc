@@ -6,6 +6,7 @@
 
 #include "common/strings/text.h"
 #include "storage/journal/journal.h"
+#include "storage/log/log_parts.h"
 
 namespace barnabas::storage {
 
@@ -34,13 +35,13 @@ void GroupCommit::start() {
   if (std::exchange(running_, true)) return;
   requested_ = false;
   covered_ = waiters_.size();
-  const LogJournal::Commit commit = log_->journal().begin_commit();
+  const LogJournal::Commit commit = log_->parts().journal.begin_commit();
   if (commit.journal == nullptr)
     return scheduler_.run_blocking(work::kSyncs, [self = shared_from_this()] { self->sync_log(); });
-  commit.journal->sync_later(scheduler_,
-                             [self = shared_from_this(), commit](const StorageResult<void>& synced) {
-                               self->finish(self->log_->journal().end_commit(commit, synced.has_value()));
-                             });
+  commit.journal->sync_later(
+      scheduler_, [self = shared_from_this(), commit](const StorageResult<void>& synced) {
+        self->finish(self->log_->parts().journal.end_commit(commit, synced.has_value()));
+      });
 }
 
 // The log's own sync also covers what has come since start().
@@ -50,7 +51,7 @@ void GroupCommit::sync_log() {
     requested_ = false;
     covered_ = waiters_.size();
   }
-  finish(log_->flusher().flush_to(log_->log_end_offset()));
+  finish(log_->flush_to(log_->log_end_offset()));
 }
 
 void GroupCommit::finish(const StorageResult<void>& synced) {

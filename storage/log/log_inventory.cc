@@ -5,19 +5,20 @@
 
 #include "storage/log/inventory.h"
 #include "storage/log/log.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/segment.h"
 
 namespace barnabas::storage {
 
 StorageResult<void> LogInventory::store() {
-  const MutexLock swap(log_.locks().swap());
-  return log_.folder().is_closed() ? StorageResult<void>() : refresh();
+  const MutexLock swap(log_.parts().locks.swap());
+  return log_.parts().folder.is_closed() ? StorageResult<void>() : refresh();
 }
 
 StorageResult<void> LogInventory::refresh() {
   if (log_.is_offline()) return fail(StorageErrorCode::kDirectoryOffline, log_.partition().to_string());
   {
-    const MutexLock state(log_.locks().state());
+    const MutexLock state(log_.parts().locks.state());
     const Offsets now{log_.local_start_offset(), log_.recovery_point(), log_.tiering().remote_start()};
     if (!has_news_.exchange(false) && now == listed_) return {};
   }
@@ -41,14 +42,14 @@ StorageResult<void> LogInventory::write(std::int64_t end, std::span<const Segmen
   inventory.is_whole = without.empty();
   std::vector<SegmentPtr> segments;
   {
-    const MutexLock state(log_.locks().state());
-    inventory.topic_id = log_.folder().topic_id_locked();
+    const MutexLock state(log_.parts().locks.state());
+    inventory.topic_id = log_.parts().folder.topic_id_locked();
     inventory.end = std::min(end, log_.recovery_point());
     inventory.start = log_.local_start_offset();
     inventory.remote_start = log_.tiering().remote_start();
-    inventory.epochs_crc = inventory.crc_of(log_.leader_epochs().cache());
-    inventory.damage = log_.health().damage_locked();
-    segments = log_.segment_list().all();
+    inventory.epochs_crc = inventory.crc_of(log_.parts().epochs.cache());
+    inventory.damage = log_.parts().health.damage_locked();
+    segments = log_.parts().segments.all();
   }
   // A power loss can tear a write in place. Until the next checkpoint, no other file may tell where the log
   // starts, or that its gaps are no losses. A closed log has had that checkpoint. The name of the first
@@ -56,15 +57,15 @@ StorageResult<void> LogInventory::write(std::int64_t end, std::span<const Segmen
   const std::int64_t first_base = segments.empty() ? 0 : segments.front()->base_offset();
   const bool is_start_named =
       log_.log_start_offset() == first_base && !inventory.remote_start && log_.remote_tier() == nullptr;
-  sync |= !log_.folder().is_closed() && ((inventory.start > 0 && !is_start_named) ||
-                                         (segments.size() > 1 && log_.config()->cleanup_compact));
+  sync |= !log_.parts().folder.is_closed() && ((inventory.start > 0 && !is_start_named) ||
+                                               (segments.size() > 1 && log_.config()->cleanup_compact));
   for (std::size_t i = 0; i < segments.size() && inventory.start < inventory.end; ++i) {
     const Segment& segment = *segments[i];
     const std::int64_t next = i + 1 < segments.size() ? segments[i + 1]->base_offset() : INT64_MAX;
     if (segment.base_offset() >= inventory.end) break;
     if (next <= inventory.start || std::ranges::count(without, segments[i]) > 0) continue;
     const auto aborted = segment.aborted();
-    if (!aborted) return log_.folder().io_failure(aborted.error());
+    if (!aborted) return log_.parts().folder.io_failure(aborted.error());
     // A recovered segment is not durable until its indexes are, but its records were synced before later
     // ones.
     const bool is_final = next < inventory.end || (next == inventory.end && segment.is_durable());
@@ -96,32 +97,34 @@ StorageResult<void> LogInventory::write_file(FileSystem& files, const std::strin
     is_missing_ = false;
     return {};
   }
-  if (!done.error().is_no_space()) return log_.folder().io_failure(done.error());
+  if (!done.error().is_no_space()) return log_.parts().folder.io_failure(done.error());
   // Records must be deletable on a full disk.
   listed_.end = INT64_MAX;
   if (auto synced = do_without(); !synced) return synced;
   done = files.remove_file(join_path(directory, kInventoryName));
   if (done && sync) done = files.sync_directory(directory);
-  return done || done.error().is_not_found() ? StorageResult<void>() : log_.folder().io_failure(done.error());
+  return done || done.error().is_not_found() ? StorageResult<void>()
+                                             : log_.parts().folder.io_failure(done.error());
 }
 
 StorageResult<void> LogInventory::do_without() {
   is_missing_ = true;
   // This includes the active segment, because a roll may have passed its check already.
-  for (const SegmentPtr& segment : log_.segment_list().copy())
+  for (const SegmentPtr& segment : log_.parts().segments.copy())
     if (!segment->is_durable())
-      if (auto done = segment->files().sync_log(); !done) return log_.folder().sync_failure(done.error());
+      if (auto done = segment->files().sync_log(); !done)
+        return log_.parts().folder.sync_failure(done.error());
   const auto done = log_.files().sync_directory(log_.directory());
-  return done ? StorageResult<void>() : log_.folder().sync_failure(done.error());
+  return done ? StorageResult<void>() : log_.parts().folder.sync_failure(done.error());
 }
 
 StorageResult<void> LogInventory::begin() const {
   const auto file = log_.files().open(join_path(log_.directory(), kInventoryName), OpenMode::kCreate);
-  if (!file) return log_.folder().io_failure(file.error());
+  if (!file) return log_.parts().folder.io_failure(file.error());
   // A power loss must not leave a new log that seems to begin with its second segment. Nor may it
   // lose the inventory: a recovery would then take a lost end of the first segment for a compaction's gap.
   const auto done = log_.files().sync_directory(log_.directory());
-  return done ? StorageResult<void>() : log_.folder().sync_failure(done.error());
+  return done ? StorageResult<void>() : log_.parts().folder.sync_failure(done.error());
 }
 
 }  // namespace barnabas::storage

@@ -6,6 +6,7 @@
 #include "common/logging.h"
 #include "storage/journal/journal.h"
 #include "storage/log/log.h"
+#include "storage/log/log_parts.h"
 
 namespace barnabas::storage {
 namespace {
@@ -23,7 +24,7 @@ StorageResult<void> LogJournal::replay(Journal& journal) {
       journal.replay(log_.partition(), [&](const JournalEntry& entry) -> StorageResult<void> {
         // The crash may have come before the first sync of partition.metadata.
         if (log_.topic_id().is_zero() && !entry.topic_id.is_zero())
-          if (auto done = log_.folder().set_topic_id(entry.topic_id); !done) return done;
+          if (auto done = log_.parts().folder.set_topic_id(entry.topic_id); !done) return done;
         if (entry.topic_id != log_.topic_id()) return {};
         if (entry.from > log_.log_end_offset()) {
           lost_until = entry.from;
@@ -36,11 +37,11 @@ StorageResult<void> LogJournal::replay(Journal& journal) {
         if (missing.empty()) return {};
         const std::int32_t epoch = missing.front().leader_epoch();
         // These records were never committed, or were truncated and their cancellation is damaged.
-        if (epoch >= 0 && epoch < log_.leader_epochs().epoch_of(log_.log_end_offset() - 1).value_or(-1)) {
+        if (epoch >= 0 && epoch < log_.epoch_of(log_.log_end_offset() - 1).value_or(-1)) {
           lost_until = entry.from;
           return {};
         }
-        if (epoch >= 0 && epoch < log_.leader_epochs().latest())
+        if (epoch >= 0 && epoch < log_.latest_epoch())
           if (auto done = log_.assign_epoch(epoch); !done) return done;
         if (auto done = log_.append_as_follower(missing); !done) return std::unexpected(done.error());
         return {};
@@ -53,12 +54,12 @@ StorageResult<void> LogJournal::replay(Journal& journal) {
   // Usual if a large append was not synced. Then none of the later ones was acknowledged.
   replay_logger.warn("The journal continues ", log_.partition(), " at offset ", lost_until,
                      ", but the log ends at ", log_.log_end_offset());
-  const MutexLock writer(log_.locks().writer());
+  const MutexLock writer(log_.parts().locks.writer());
   return leave();  // new records will get these offsets
 }
 
 void LogJournal::use(Journal* journal, bool adds_entries) {
-  const MutexLock state(log_.locks().state());
+  const MutexLock state(log_.parts().locks.state());
   journal_ = journal;
   adds_entries_ = adds_entries;
 }
@@ -66,12 +67,12 @@ void LogJournal::use(Journal* journal, bool adds_entries) {
 void LogJournal::use_from_start(Journal& journal) {
   use(&journal, true);
   journal.note_new_folder();
-  const MutexLock state(log_.locks().state());
+  const MutexLock state(log_.parts().locks.state());
   period_.is_new = true;
 }
 
 void LogJournal::set_paused(bool is_paused) {
-  const MutexLock state(log_.locks().state());
+  const MutexLock state(log_.parts().locks.state());
   is_paused_ = is_paused;
 }
 
@@ -82,54 +83,54 @@ void LogJournal::add(std::int64_t from, std::int64_t bytes, FunctionRef<void(Buf
   const bool is_added =
       is_active() && !is_paused_ && !now.is_bulk && now.uncommitted_bytes <= kMaxJournaledBytes &&
       journal_->add(
-          {log_.partition().topic, log_.partition().partition, log_.folder().topic_id_locked(), from},
+          {log_.partition().topic, log_.partition().partition, log_.parts().folder.topic_id_locked(), from},
           append_batches);
   (is_added ? now.added_end : now.omitted_end) = log_.log_end_offset();
 }
 
 bool LogJournal::may_have_records() const {
-  const MutexLock state(log_.locks().state());
+  const MutexLock state(log_.parts().locks.state());
   return is_active() || (journal_ != nullptr && journal_->has(log_.partition()));
 }
 
 StorageResult<void> LogJournal::leave() {
   Journal* journal = nullptr;
   {
-    const MutexLock state(log_.locks().state());
+    const MutexLock state(log_.parts().locks.state());
     journal = journal_;
   }
   if (journal == nullptr || !journal->has(log_.partition())) return {};
-  if (auto done = log_.flusher().flush_to(log_.log_end_offset()); !done) return done;
+  if (auto done = log_.flush_to(log_.log_end_offset()); !done) return done;
   return journal->forget(log_.partition());
 }
 
 void LogJournal::suspend() {
-  const MutexLock state(log_.locks().state());
+  const MutexLock state(log_.parts().locks.state());
   period_ = {};
   ++suspensions_;
   journaled_end_.store(0, std::memory_order_release);
 }
 
 LogJournal::Commit LogJournal::begin_commit() {
-  const MutexLock state(log_.locks().state());
+  const MutexLock state(log_.parts().locks.state());
   Period& now = period_;
   now.is_bulk = std::exchange(now.uncommitted_bytes, 0) > kMaxJournaledBytes;
   // The file of epochs needs space. If it waited, a full disk would prevent the checkpoint that frees some.
   // For a new log, the directory's reserve has that space.
-  const bool owes_epochs = log_.leader_epochs().is_dirty() && !now.is_new;
+  const bool owes_epochs = log_.parts().epochs.is_dirty() && !now.is_new;
   if (!is_active() || log_.recovery_point() < now.omitted_end || owes_epochs) return {};
   return {journal_, now.added_end, suspensions_};
 }
 
 StorageResult<void> LogJournal::end_commit(const Commit& commit, bool is_journaled) {
   if (is_journaled && !log_.is_offline()) {
-    const MutexLock state(log_.locks().state());
+    const MutexLock state(log_.parts().locks.state());
     if (commit.suspensions == suspensions_) {
       journaled_end_.store(std::max(journaled_end_.load(), commit.end), std::memory_order_release);
       return {};
     }
   }
-  return log_.flusher().flush_to(log_.log_end_offset());
+  return log_.flush_to(log_.log_end_offset());
 }
 
 StorageResult<void> LogJournal::commit() {

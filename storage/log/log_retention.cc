@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "common/logging.h"
+#include "storage/log/log_parts.h"
+#include "storage/log/log_truncation.h"
 #include "storage/log/removed_segments.h"
 #include "storage/log/segment.h"
 
@@ -14,7 +16,7 @@ const Logger retention_logger("storage.Log");
 // Returns how many of the oldest segments can be deleted. Stops at the first one to keep and at the high
 // watermark.
 StorageResult<std::size_t> count_deletable(const Log& log, const LogConfig& config) {
-  const auto segments = log.segment_list().copy();
+  const auto segments = log.parts().segments.copy();
   const bool copies = config.copies_segments();
   const std::int64_t most_ms = copies ? config.local_retention_ms : config.retention_ms;
   const std::int64_t most_bytes = copies ? config.local_retention_bytes : config.retention_bytes;
@@ -33,7 +35,7 @@ StorageResult<std::size_t> count_deletable(const Log& log, const LogConfig& conf
     if (log.high_watermark() < end || (active && segment.size() == 0)) break;
     if (copies && !active && end > std::max(log.tiering().copied_end(), log.local_start_offset())) break;
     // As in Kafka, DeleteRecords leaves the active segment, but not on a full disk.
-    bool goes = ((!active || log.folder().lacks_space()) && end <= log.local_start_offset()) ||
+    bool goes = ((!active || log.lacks_space()) && end <= log.local_start_offset()) ||
                 (by_size && excess >= segment.size());
     const auto is_expired = [&](const Segment& one) -> IoResult<bool> {
       auto newest = one.newest_ms();
@@ -56,7 +58,7 @@ StorageResult<std::size_t> count_deletable(const Log& log, const LogConfig& conf
     if (!goes && by_time) {
       auto expired = is_expired(*segments[dated]);
       if (expired && !*expired && dated > count && !has_damage(count)) expired = is_expired(segment);
-      if (!expired) return log.folder().io_failure(expired.error());
+      if (!expired) return log.parts().folder.io_failure(expired.error());
       goes = *expired;
     }
     if (!goes) break;
@@ -71,28 +73,28 @@ StorageResult<std::size_t> count_deletable(const Log& log, const LogConfig& conf
 StorageResult<std::size_t> enforce_retention(Log& log) {
   log.tiering().drop_unwanted_remote_part();
   if (auto done = notice_removed_segments(log); !done) return std::unexpected(done.error());
-  const MutexLock swap(log.locks().swap());
+  const MutexLock swap(log.parts().locks.swap());
   // The first count may read much, and the inventory is synced. Appends do not wait for these steps.
-  auto deletable = log.folder().is_closed() || log.is_offline() ? StorageResult<std::size_t>(1)
-                                                                : count_deletable(log, *log.config());
+  auto deletable = log.parts().folder.is_closed() || log.is_offline() ? StorageResult<std::size_t>(1)
+                                                                      : count_deletable(log, *log.config());
   if (!deletable || *deletable == 0) return deletable;
   std::vector<SegmentPtr> removed;
   {
-    const MutexLock writer(log.locks().writer());
-    if (auto done = log.folder().check_open(); !done) return std::unexpected(done.error());
+    const MutexLock writer(log.parts().locks.writer());
+    if (auto done = log.parts().folder.check_open(); !done) return std::unexpected(done.error());
     const auto settings = log.config();
     deletable = count_deletable(log, *settings);
     if (!deletable || *deletable == 0) return deletable;
-    const auto& segments = log.segment_list().for_writer();
+    const auto& segments = log.parts().segments.for_writer();
     if (*deletable == segments.size()) {
-      auto rolled = log.roll_to(log.log_end_offset());
+      auto rolled = roll_to(log, log.log_end_offset());
       const auto is_full = [&rolled] { return !rolled && rolled.error().code == StorageErrorCode::kNoSpace; };
-      if (is_full() && *deletable == 1 && !settings->is_tiered && !log.journal().may_have_records()) {
+      if (is_full() && *deletable == 1 && !settings->is_tiered && !log.parts().journal.may_have_records()) {
         // The indexes of deleted records are not needed, so the roll can use their disk space.
-        log.advance_log_start(log.log_end_offset());
+        advance_log_start(log, log.log_end_offset());
         segments.back()->reset_indexes();
         segments.back()->set_offsets_sum(std::nullopt);
-        rolled = log.roll_to(log.log_end_offset());
+        rolled = roll_to(log, log.log_end_offset());
       }
       if (!rolled && (!is_full() || *deletable == 1)) return std::unexpected(rolled.error());
       // The segment that was active must be copied first. Without space for a roll, the others go first.
@@ -104,22 +106,22 @@ StorageResult<std::size_t> enforce_retention(Log& log) {
                           log.partition(), " up to offset ", start);
     if (settings->copies_segments() || log.tiering().has_remote_part()) {
       // The producer snapshot and the epochs must be on disk before the records that they stand for go.
-      if (auto done = log.flusher().flush_to(start); !done) return std::unexpected(done.error());
-      const MutexLock state(log.locks().state());
-      log.offsets().advance_local_start(start);
+      if (auto done = log.flush_to(start); !done) return std::unexpected(done.error());
+      const MutexLock state(log.parts().locks.state());
+      log.parts().offsets.advance_local_start(start);
     } else {
-      log.advance_log_start(start);
+      advance_log_start(log, start);
     }
   }
-  if (auto done = log.inventory().refresh(); !done) return std::unexpected(done.error());
+  if (auto done = log.parts().inventory.refresh(); !done) return std::unexpected(done.error());
   {
-    const MutexLock writer(log.locks().writer());
-    if (auto done = log.segment_list().remove(removed, *log.config()); !done)
+    const MutexLock writer(log.parts().locks.writer());
+    if (auto done = log.parts().segments.remove(removed, *log.config()); !done)
       return std::unexpected(done.error());
   }
   // A power loss can tear the next inventory. Nothing would then show that a segment which returns is
   // deleted.
-  if (auto done = log.folder().sync_metadata(); !done) return std::unexpected(done.error());
+  if (auto done = log.sync_metadata(); !done) return std::unexpected(done.error());
   return deletable;
 }
 

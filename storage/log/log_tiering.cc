@@ -1,25 +1,27 @@
 #include "storage/log/log_tiering.h"
 
 #include "storage/log/log.h"
+#include "storage/log/log_parts.h"
+#include "storage/log/log_truncation.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/log/segment.h"
 
 namespace barnabas::storage {
 
 bool LogTiering::has_remote_part() const {
-  const MutexLock state(log_.locks().state());
+  const MutexLock state(log_.parts().locks.state());
   return log_.log_start_offset() < log_.local_start_offset();
 }
 
 std::optional<std::int64_t> LogTiering::remote_start() const {
-  if (!log_.config_locked().is_tiered && log_.log_start_offset() == log_.local_start_offset())
+  if (!log_.parts().config->is_tiered && log_.log_start_offset() == log_.local_start_offset())
     return std::nullopt;
   return log_.log_start_offset();
 }
 
 void LogTiering::set_copied_end(const CleaningView& view, std::int64_t offset, Buffer producers) {
-  const MutexLock state(log_.locks().state());
-  if (view.truncations != log_.segment_list().truncations() || !log_.config_locked().is_tiered) return;
+  const MutexLock state(log_.parts().locks.state());
+  if (view.truncations != log_.parts().segments.truncations() || !log_.parts().config->is_tiered) return;
   copied_end_ = offset;
   if (offset > log_.log_start_offset())
     last_copied_ = offset - 1;
@@ -29,7 +31,7 @@ void LogTiering::set_copied_end(const CleaningView& view, std::int64_t offset, B
 }
 
 Buffer LogTiering::copied_producers_at(std::int64_t offset) const {
-  const MutexLock state(log_.locks().state());
+  const MutexLock state(log_.parts().locks.state());
   return offset == copied_end() ? copied_producers_ : Buffer();
 }
 
@@ -61,14 +63,14 @@ StorageResult<void> LogTiering::end_loading() {
 
 void LogTiering::drop_unwanted_remote_part() {
   if (!has_remote_part()) return;
-  const MutexLock writer(log_.locks().writer());
-  if (!log_.config()->is_tiered) log_.advance_log_start(log_.local_start_offset());
+  const MutexLock writer(log_.parts().locks.writer());
+  if (!log_.config()->is_tiered) advance_log_start(log_, log_.local_start_offset());
 }
 
 StorageResult<std::vector<AbortedEntry>> LogTiering::local_aborts(std::int64_t from,
                                                                   std::int64_t until) const {
   std::vector<AbortedEntry> found;
-  for (const SegmentPtr& segment : log_.segment_list().copy()) {
+  for (const SegmentPtr& segment : log_.parts().segments.copy()) {
     const auto entries = segment->aborted(from, until);
     if (!entries) return std::unexpected(to_storage_error(entries.error()));
     for (const AbortedEntry& entry : *entries) {
@@ -82,8 +84,8 @@ StorageResult<std::vector<AbortedEntry>> LogTiering::local_aborts(std::int64_t f
 StorageResult<RemotePrefix> LogTiering::prefix_until(std::int64_t end) const {
   RemotePrefix prefix{log_.log_start_offset(), end};
   {
-    const MutexLock state(log_.locks().state());
-    prefix.epochs = log_.leader_epochs().cache();
+    const MutexLock state(log_.parts().locks.state());
+    prefix.epochs = log_.parts().epochs.cache();
   }
   prefix.epochs.truncate_from_end(end);
   auto snapshot = read_file(log_.files(), snapshot_path(log_.directory(), end));
@@ -109,44 +111,45 @@ StorageResult<void> LogTiering::continue_after(const RemotePrefix& prefix) {
                                           log_.environment().producer_expiration_ms);
       !done)
     return done;
-  const MutexLock swap(log_.locks().swap());
-  const MutexLock writer(log_.locks().writer());
-  if (auto done = log_.truncate_fully_locked(prefix.start); !done || prefix.start >= prefix.end) return done;
-  const MutexLock flusher(log_.locks().flusher());
+  const MutexLock swap(log_.parts().locks.swap());
+  const MutexLock writer(log_.parts().locks.writer());
+  if (auto done = truncate_fully_locked(log_, prefix.start); !done || prefix.start >= prefix.end) return done;
+  const MutexLock flusher(log_.parts().locks.flusher());
   auto stored = store_prefix(prefix);
   {
-    const MutexLock state(log_.locks().state());
+    const MutexLock state(log_.parts().locks.state());
     if (!stored) {
-      log_.leader_epochs().replace({});
+      log_.parts().epochs.replace({});
       return stored;
     }
-    log_.offsets().reset(prefix.start, prefix.end, prefix.end, prefix.end);
-    log_.producers().state() = std::move(producers);
-    log_.producers().state().set_end_offset(prefix.end);
-    log_.update_stable_offset();
+    log_.parts().offsets.reset(prefix.start, prefix.end, prefix.end, prefix.end);
+    log_.parts().producers.state() = std::move(producers);
+    log_.parts().producers.state().set_end_offset(prefix.end);
+    update_stable_offset(log_);
   }
-  log_.producers().set_snapshot_offset(prefix.end);
-  log_.folder().report_change();
-  if (auto done = log_.folder().sync_metadata_locked(); !done) return done;
-  return log_.inventory().refresh();
+  log_.parts().producers.set_snapshot_offset(prefix.end);
+  log_.parts().folder.report_change();
+  if (auto done = log_.parts().folder.sync_metadata_locked(); !done) return done;
+  return log_.parts().inventory.refresh();
 }
 
 // The new segment comes last. After a crash without it, the log is empty and ends at its start.
 StorageResult<void> LogTiering::store_prefix(const RemotePrefix& prefix) {
-  if (auto done = log_.inventory().write(INT64_MAX, {}, true); !done) return done;
-  if (auto done = log_.segment_list().remove(log_.segment_list().copy(), *log_.config()); !done) return done;
+  if (auto done = log_.parts().inventory.write(INT64_MAX, {}, true); !done) return done;
+  if (auto done = log_.parts().segments.remove(log_.parts().segments.copy(), *log_.config()); !done)
+    return done;
   const std::string snapshot = snapshot_path(log_.directory(), prefix.end);
   if (auto done = replace_file(log_.files(), snapshot, prefix.producers); !done)
-    return log_.folder().io_failure(done.error());
+    return log_.parts().folder.io_failure(done.error());
   {
-    const MutexLock state(log_.locks().state());
-    log_.leader_epochs().replace(prefix.epochs);
-    log_.leader_epochs().truncate_from_start(prefix.start);
-    log_.leader_epochs().truncate_from_end(prefix.end);
+    const MutexLock state(log_.parts().locks.state());
+    log_.parts().epochs.replace(prefix.epochs);
+    log_.parts().epochs.truncate_from_start(prefix.start);
+    log_.parts().epochs.truncate_from_end(prefix.end);
   }
-  if (auto done = log_.leader_epochs().write(true); !done) return done;
-  if (auto done = log_.folder().sync_metadata_locked(); !done) return done;
-  return log_.add_segment(prefix.end);
+  if (auto done = log_.parts().epochs.write(true); !done) return done;
+  if (auto done = log_.parts().folder.sync_metadata_locked(); !done) return done;
+  return add_segment(log_, prefix.end);
 }
 
 }  // namespace barnabas::storage

@@ -6,6 +6,7 @@
 #include "common/contains.h"
 #include "common/strings/text.h"
 #include "records/record.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/remote_tier.h"
 #include "storage/log/segment.h"
 
@@ -45,19 +46,19 @@ IoResult<std::optional<TimestampOffset>> search_segment(const Segment& segment, 
 // No checksum covers the leader epoch of a batch.
 TimestampOffset with_known_epoch(const Log& log, TimestampOffset record) {
   if (record.leader_epoch != -1)
-    record.leader_epoch = log.leader_epochs().epoch_of(record.offset).value_or(record.leader_epoch);
+    record.leader_epoch = log.epoch_of(record.offset).value_or(record.leader_epoch);
   return record;
 }
 
 // After a compaction, another segment has its remaining records.
 bool has_left_log(const Log& log, const SegmentPtr& segment) {
-  return !contains(log.segment_list().copy(), segment);
+  return !contains(log.parts().segments.copy(), segment);
 }
 
 StorageResult<std::optional<TimestampOffset>> search_local(const Log& log, std::int64_t timestamp) {
   if (log.is_offline()) return fail(StorageErrorCode::kDirectoryOffline, log.partition().to_string());
-  const std::uint32_t renames = log.folder().renames();
-  for (const SegmentPtr& segment : log.segment_list().copy()) {
+  const std::uint32_t renames = log.parts().folder.renames();
+  for (const SegmentPtr& segment : log.parts().segments.copy()) {
     const auto largest = segment->largest_timestamp();
     auto record = largest ? IoResult<std::optional<TimestampOffset>>(std::nullopt)
                           : IoResult<std::optional<TimestampOffset>>(std::unexpected(largest.error()));
@@ -67,8 +68,9 @@ StorageResult<std::optional<TimestampOffset>> search_local(const Log& log, std::
     if (!record && segment->files().are_deleted()) continue;
     if (!record && record.error().code == EBADMSG)
       return fail(StorageErrorCode::kCorruptRecord, record.error().to_string());
-    if (!record && log.folder().moved_since(renames, record.error())) return search_local(log, timestamp);
-    if (!record) return log.folder().io_failure(record.error());
+    if (!record && log.parts().folder.moved_since(renames, record.error()))
+      return search_local(log, timestamp);
+    if (!record) return log.parts().folder.io_failure(record.error());
     if (*record) return with_known_epoch(log, **record);
   }
   return std::nullopt;
@@ -122,15 +124,16 @@ StorageResult<std::optional<TimestampOffset>> offset_for_timestamp(const Log& lo
 
 StorageResult<std::optional<TimestampOffset>> offset_of_max_timestamp(const Log& log) {
   if (log.is_offline()) return fail(StorageErrorCode::kDirectoryOffline, log.partition().to_string());
-  const std::uint32_t renames = log.folder().renames();
+  const std::uint32_t renames = log.parts().folder.renames();
   SegmentPtr best;
   TimestampMark mark;
-  for (const SegmentPtr& segment : log.segment_list().copy()) {
+  for (const SegmentPtr& segment : log.parts().segments.copy()) {
     const auto largest = segment->largest_timestamp();
     if (!largest && has_left_log(log, segment)) return offset_of_max_timestamp(log);
     if (!largest && segment->files().are_deleted()) continue;
-    if (!largest && log.folder().moved_since(renames, largest.error())) return offset_of_max_timestamp(log);
-    if (!largest) return log.folder().io_failure(largest.error());
+    if (!largest && log.parts().folder.moved_since(renames, largest.error()))
+      return offset_of_max_timestamp(log);
+    if (!largest) return log.parts().folder.io_failure(largest.error());
     if (largest->timestamp > mark.timestamp) {
       mark = *largest;
       best = segment;
@@ -139,14 +142,14 @@ StorageResult<std::optional<TimestampOffset>> offset_of_max_timestamp(const Log&
   if (!best) return std::nullopt;
   const std::int64_t end = best->size();
   const auto batch = best->find(mark.offset, end);
-  if (!batch && (has_left_log(log, best) || log.folder().moved_since(renames, batch.error())))
+  if (!batch && (has_left_log(log, best) || log.parts().folder.moved_since(renames, batch.error())))
     return offset_of_max_timestamp(log);
-  if (!batch) return log.folder().io_failure(batch.error());
+  if (!batch) return log.parts().folder.io_failure(batch.error());
   if (!*batch) return newest_record_up_to(log, mark.timestamp);
   auto record = search_batch(*best, (*batch)->position, end, (*batch)->max_timestamp, 0);
-  if (!record && (has_left_log(log, best) || log.folder().moved_since(renames, record.error())))
+  if (!record && (has_left_log(log, best) || log.parts().folder.moved_since(renames, record.error())))
     return offset_of_max_timestamp(log);
-  if (!record) return log.folder().io_failure(record.error());
+  if (!record) return log.parts().folder.io_failure(record.error());
   if (!*record) return newest_record_up_to(log, mark.timestamp);
   return with_known_epoch(log, **record);
 }
@@ -154,14 +157,14 @@ StorageResult<std::optional<TimestampOffset>> offset_of_max_timestamp(const Log&
 // Entries that expired before this process started have left no trace, except for the age of the log.
 bool may_have_expired(const Log& log, std::int64_t producer_id) {
   {
-    const MutexLock lock(log.locks().state());
-    if (producer_id <= log.producers().state().highest_expired()) return true;
+    const MutexLock lock(log.parts().locks.state());
+    if (producer_id <= log.parts().producers.state().highest_expired()) return true;
   }
   if (log.log_end_offset() == 0) return false;
   // Unlike a deletion, compaction and tiering keep the entries of the records that they remove.
   if (log.log_start_offset() > 0) return true;
   const auto oldest = search_local(log, 0);
-  const auto segments = log.segment_list().copy();
+  const auto segments = log.parts().segments.copy();
   if (!oldest || segments.empty()) return true;
   const std::int64_t since_ms =
       *oldest ? (*oldest)->timestamp : segments.front()->files().modified_ms().value_or(0);

@@ -6,6 +6,7 @@
 
 #include "common/strings/text.h"
 #include "storage/log/batch_scanner.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/removed_segments.h"
 #include "storage/log/segment.h"
 #include "storage/log/sound_batches.h"
@@ -14,8 +15,8 @@ namespace barnabas::storage {
 namespace {
 
 std::optional<ProducerBatch> repeated_by(const Log& log, const records::BatchView& batch) {
-  const MutexLock state(log.locks().state());
-  const ProducerBatch* known = log.producers().state().find_duplicate(batch);
+  const MutexLock state(log.parts().locks.state());
+  const ProducerBatch* known = log.parts().producers.state().find_duplicate(batch);
   return known == nullptr ? std::nullopt : std::optional(*known);
 }
 
@@ -33,7 +34,7 @@ enum class Stored : std::uint8_t {
 
 IoResult<Stored> find_stored(Log& log, const Damage& damage, const records::BatchView& retry,
                              std::int64_t offset) REQUIRES(log_writer) {
-  const auto& segments = log.segment_list().for_writer();
+  const auto& segments = log.parts().segments.for_writer();
   const auto above = std::ranges::upper_bound(segments, offset, {}, &Segment::base_offset);
   if (above == segments.begin()) return Stored::kUnknown;
   const Segment& segment = **std::prev(above);
@@ -83,7 +84,7 @@ StorageResult<bool> was_given_up(Log& log, const Damage& damage, const records::
 // order if a later batch of its producer has stayed.
 StorageResult<void> forget_lost(Log& log, const Damage& damage, const records::BatchView& retry)
     REQUIRES(log_writer) {
-  const ProducerEntry entry = log.producers().find(retry.producer_id()).value_or(ProducerEntry());
+  const ProducerEntry entry = log.find_producer(retry.producer_id()).value_or(ProducerEntry());
   if (entry.epoch != retry.producer_epoch()) return {};
   for (const ProducerBatch& known : std::views::reverse(entry.batches())) {
     // Sequences have 31 bits, and wrap around.
@@ -94,9 +95,9 @@ StorageResult<void> forget_lost(Log& log, const Damage& damage, const records::B
     if (!*is_lost) continue;
     // A snapshot has only the last batch, so the retry may be of an earlier one in the same hole.
     const bool has_lost_more = find_stored(log, damage, retry, known.first_offset() - 1) == Stored::kStandIn;
-    const MutexLock state(log.locks().state());
-    log.producers().state().forget(entry.producer_id, known,
-                                   has_lost_more ? retry.base_sequence() : known.first_sequence());
+    const MutexLock state(log.parts().locks.state());
+    log.parts().producers.state().forget(entry.producer_id, known,
+                                         has_lost_more ? retry.base_sequence() : known.first_sequence());
   }
   return {};
 }
@@ -113,8 +114,8 @@ StorageResult<bool> repeats_kept_batch(Log& log, const Damage& damage, const rec
       return false;
     }
     if (has_recalled) break;
-    const auto damaged = log.producers().recall(log.segment_list().for_writer());
-    if (!damaged) return log.folder().io_failure(damaged.error());
+    const auto damaged = log.parts().producers.recall(log.parts().segments.for_writer());
+    if (!damaged) return log.parts().folder.io_failure(damaged.error());
     // The batch may lie in damage that no check has found yet.
     if (*damaged && damage.from >= damage.to && !repeated_by(log, batch)) {
       log.suspect(**damaged);
@@ -139,11 +140,11 @@ StorageResult<void> prepare_for_retries(Log& log, std::span<const records::Batch
     has_duplicate |= *is_kept;
   }
   const auto follows_damage = [&](const records::BatchView& batch) {
-    const auto entry = log.producers().find(batch.producer_id());
+    const auto entry = log.find_producer(batch.producer_id());
     return entry && entry->has_batches() && entry->batches().back().first_offset() >= damage.to;
   };
   const bool may_be_retry =
-      log.producers().has_missed_batches() && !std::ranges::all_of(batches, follows_damage);
+      log.parts().producers.has_missed_batches() && !std::ranges::all_of(batches, follows_damage);
   if (damage.from < damage.to && !has_duplicate && (are_out_of_order || may_be_retry))
     return awaits_repair(log);
   return {};

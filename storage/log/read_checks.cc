@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/strings/text.h"
+#include "storage/log/log_parts.h"
 
 namespace barnabas::storage {
 namespace {
@@ -25,7 +26,7 @@ IoResult<void> check_sum(const SegmentRead& read) {
 IoResult<OrderFindings> check_neighbors(const SegmentRead& read, OffsetOrder& order, std::int64_t stop) {
   const auto file = read.segment.file();
   if (!file) return std::unexpected(file.error());
-  const LeaderEpochCache epochs = read.log.leader_epochs().copy();
+  const LeaderEpochCache epochs = read.log.parts().epochs.copy();
   FileRange range{read.size, read.size, read.segment.base_offset(), read.next_base};
   for (std::int64_t from = std::max(read.offset - 1, read.log.local_start_offset());;) {
     const auto position = read.segment.position_before(from);

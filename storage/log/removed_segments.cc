@@ -4,6 +4,7 @@
 
 #include "common/logging.h"
 #include "common/strings/text.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/partition_folder.h"
 #include "storage/log/segment.h"
 
@@ -35,22 +36,22 @@ StorageResult<std::int64_t> close_removed_oldest(Log& log, const CleaningView& v
     }
     // It was removed while it was active, without room to put it back. The repair will write it again.
     if (i + 2 == view.segments.size() && known.removed_bytes == 0 && known.to > segment.base_offset() &&
-        !log.folder().lacks_space())
+        !log.lacks_space())
       break;
     Damage found = removal_of(view, i);
     const std::int64_t bytes = segment.size();
     closed_bytes += found.removed_bytes = std::max<std::int64_t>(bytes, 1);
-    log.health().note_damage(found);
+    log.note_damage(found);
     segment.files().close();
     auto done = segment.move_records_to({});
-    log.segment_list().subtract_bytes(bytes - segment.size());
-    if (!done && !done.error().is_no_space()) return log.folder().io_failure(done.error());
+    log.parts().segments.subtract_bytes(bytes - segment.size());
+    if (!done && !done.error().is_no_space()) return log.parts().folder.io_failure(done.error());
   }
   // The operator has removed them in another order.
   if (auto now = log.damage(); closed_bytes > 0 && now && now->removed_bytes == 0 &&
                                now->to <= view.segments[i]->base_offset() && now->last_from < now->to) {
     now->removed_bytes = closed_bytes;
-    log.health().set_damage(std::move(now));
+    log.parts().health.set_damage(std::move(now));
   }
   return closed_bytes;
 }
@@ -70,20 +71,20 @@ bool lacks_only_oldest(const Log& log) {
 }
 
 StorageResult<void> put_back_active(Log& log) {
-  const auto& segments = log.segment_list().for_writer();
+  const auto& segments = log.parts().segments.for_writer();
   if (segments.empty() || !lacks_appends(log.files(), *segments.back())) return {};
   Segment& active = *segments.back();
-  if (auto done = log.folder().restore(); !done) return done;
+  if (auto done = log.parts().folder.restore(); !done) return done;
   if (active.size() == 0) {
     // Its name is all that keeps the offsets of an emptied log.
     active.files().close();
-    if (auto done = active.move_records_to({}); !done) return log.folder().io_failure(done.error());
-    log.folder().note_new_names();
+    if (auto done = active.move_records_to({}); !done) return log.parts().folder.io_failure(done.error());
+    log.parts().folder.note_new_names();
     return {};
   }
   if (check_room(log.files(), log.directory(), active.size())) {
     const auto is_back = active.put_back();
-    if (!is_back) return log.folder().io_failure(is_back.error());
+    if (!is_back) return log.parts().folder.io_failure(is_back.error());
     if (*is_back) {
       removal_logger.warn(active.path(".log"),
                           " was removed or replaced while it took records, and is written again. ",
@@ -93,24 +94,24 @@ StorageResult<void> put_back_active(Log& log) {
   }
   if (!is_removed(log.files(), active)) return {};  // the check of its batches finds what is lost
   const std::optional<Damage> known = log.damage();
-  log.health().note_damage(removal_of(log.cleaning_view(), segments.size() - 1));
-  if (log.damage() != known) log.health().report_damage();
+  log.note_damage(removal_of(log.cleaning_view(), segments.size() - 1));
+  if (log.damage() != known) log.parts().health.report_damage();
   return {};
 }
 
 StorageResult<void> notice_removed_segments(Log& log, std::optional<std::int64_t> offset) {
-  const MutexLock swap(log.locks().swap());
-  if (log.folder().is_closed() || log.is_offline()) return {};
+  const MutexLock swap(log.parts().locks.swap());
+  if (log.parts().folder.is_closed() || log.is_offline()) return {};
   if (is_folder_removed(log.files(), log.directory())) {
-    const MutexLock writer(log.locks().writer());
-    if (auto done = log.folder().restore(); !done) return done;
+    const MutexLock writer(log.parts().locks.writer());
+    if (auto done = log.parts().folder.restore(); !done) return done;
   }
   const CleaningView view = log.cleaning_view();
   const std::optional<Damage> known = log.damage();
   const auto closed_bytes = close_removed_oldest(log, view);
   if (!closed_bytes) return std::unexpected(closed_bytes.error());
   if (!view.segments.empty() && lacks_appends(log.files(), *view.segments.back())) {
-    const MutexLock writer(log.locks().writer());
+    const MutexLock writer(log.parts().locks.writer());
     if (auto done = put_back_active(log); !done) return done;
   }
   const std::size_t first = view.index_of(std::max(offset.value_or(0), view.log_start_offset));
@@ -119,11 +120,11 @@ StorageResult<void> notice_removed_segments(Log& log, std::optional<std::int64_t
     if (segment.size() == 0 || !is_removed(log.files(), segment)) continue;
     if (const auto file = segment.file(); !file && file.error().is_not_found())
       (void)segment.files().create_log();  // the repair reports a failure
-    log.health().note_damage(removal_of(view, i));
+    log.note_damage(removal_of(view, i));
   }
   if (*closed_bytes == 0 && log.damage() == known) return {};
-  const auto stored = log.inventory().write(INT64_MAX, {}, true);
-  log.health().report_damage();
+  const auto stored = log.parts().inventory.write(INT64_MAX, {}, true);
+  log.parts().health.report_damage();
   return stored;
 }
 

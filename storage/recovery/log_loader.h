@@ -6,16 +6,11 @@
 #include <span>
 
 #include "storage/log/log.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/producer_loader.h"
 #include "storage/recovery/start_plan.h"
 
 namespace barnabas::storage {
-
-// Opens the log in `identity.directory`, which must exist; an empty directory gives a new log. Recovers the
-// log unless `options.clean`.
-StorageResult<std::shared_ptr<Log>> open_log(LogEnvironment& environment, LogIdentity identity,
-                                             std::shared_ptr<const LogConfig> config,
-                                             const LogOpenOptions& options);
 
 // Runs before any other thread has the log. After the steps of the plan, it looks for damage to synced
 // records, verifies the batches from the recovery point on, and sets the offsets, epochs and producers.
@@ -57,7 +52,7 @@ class LogLoader {
   const std::optional<Inventory>& inventory_ = plan_.inventory;
   const std::int64_t checkpointed_end_;
   const bool has_clean_mark_ = options_.clean;
-  FolderListing listing_{log_.folder()};
+  FolderListing listing_{log_.parts().folder};
   ProducerLoader producers_{log_, listing_, options_, inventory_};
   std::int64_t end_offset_ = 0;
   std::size_t empty_front_ = 0;    // the number of closed segments without bytes at the start of the log

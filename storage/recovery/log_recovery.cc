@@ -7,6 +7,7 @@
 #include "common/resources/side_by_side.h"
 #include "common/strings/text.h"
 #include "storage/damage/salvage.h"
+#include "storage/log/log_parts.h"
 #include "storage/recovery/kept_batches.h"
 
 namespace barnabas::storage {
@@ -20,7 +21,7 @@ LogLoader::Recovery::Recovery(LogLoader& loader, std::size_t first)
     : loader_(loader),
       log_(loader.log_),
       first_(first),
-      segments_(log_.segment_list().copy()),
+      segments_(log_.parts().segments.copy()),
       next_(first),
       turn_(first),
       kept_(segments_.size()) {}
@@ -73,7 +74,7 @@ StorageResult<void> LogLoader::Recovery::read(Scan& scan) {
   segment.set_durable(false);
   scan.end_offset = segment.base_offset();
   auto file = segment.file();
-  if (!file) return log_.folder().io_failure(file.error());
+  if (!file) return log_.parts().folder.io_failure(file.error());
   KeptBatches batches(**file, loader_.stored(segments_, scan.index), 0, segment.base_offset());
   while (scan.fault.empty()) {
     const auto batch = batches.next();
@@ -81,13 +82,13 @@ StorageResult<void> LogLoader::Recovery::read(Scan& scan) {
       return fail(
           StorageErrorCode::kUnsupportedFormat,
           concat(segment.path(".log"), " holds message sets of magic 0 or 1, which are not supported"));
-    if (!batch) return log_.folder().io_failure(batch.error());
+    if (!batch) return log_.parts().folder.io_failure(batch.error());
     scan.good_bytes = batches.position();
     scan.fault = batches.fault();
     if (*batch == nullptr) break;
     const auto noted = segment.note_batch(batches.position(), std::ssize((*batch)->bytes()),
                                           (*batch)->last_offset(), (*batch)->max_timestamp());
-    if (!noted) return log_.folder().io_failure(noted.error());
+    if (!noted) return log_.parts().folder.io_failure(noted.error());
     scan.end_offset = batches.next_offset();
     if (auto done = note(scan, **batch); !done) return done;
   }
@@ -103,7 +104,7 @@ StorageResult<void> LogLoader::Recovery::note(Scan& scan, const records::BatchVi
   if (!batch.has_producer_id()) return {};
   if (scan.joined) {
     if (auto done = loader_.producers_.replay_batch(batch, scan.segment.get()); !done)
-      return log_.folder().io_failure(done.error());
+      return log_.parts().folder.io_failure(done.error());
     return {};
   }
   const ByteView bytes = batch.is_control() ? batch.bytes() : batch.bytes().first(records::kBatchHeaderBytes);
@@ -122,7 +123,7 @@ StorageResult<bool> LogLoader::Recovery::join(Scan& scan) {
     done_.wait(lock, [&]() REQUIRES(mutex_) { return turn_ == scan.index || kept_ <= scan.index; });
     if (kept_ <= scan.index) return false;
   }
-  log_.locks().writer().assume_locked();  // by the thread that called run()
+  log_.parts().locks.writer().assume_locked();  // by the thread that called run()
   scan.joined = true;
   Segment& segment = *scan.segment;
   const std::int64_t base = segment.base_offset();
@@ -131,9 +132,9 @@ StorageResult<bool> LogLoader::Recovery::join(Scan& scan) {
     return false;
   }
   loader_.end_offset_ = std::max(loader_.end_offset_, base);
-  log_.producers().set_end_offset(loader_.end_offset_);
+  log_.parts().producers.set_end_offset(loader_.end_offset_);
   if (scan.index > first_)
-    if (auto done = log_.producers().take_snapshot(base); !done) return std::unexpected(done.error());
+    if (auto done = log_.parts().producers.take_snapshot(base); !done) return std::unexpected(done.error());
   if (scan.first_last >= 0 && scan.first_last < loader_.end_offset_) {
     // The segment begins below the end of the previous one.
     segment.reset_indexes();
@@ -155,7 +156,7 @@ StorageResult<void> LogLoader::Recovery::apply_producers(Scan& scan) {
     const std::size_t size = head.is_control() ? head.size_in_bytes() : records::kBatchHeaderBytes;
     if (auto done = loader_.producers_.replay_batch(records::BatchView(left.first(size)), scan.segment.get());
         !done)
-      return log_.folder().io_failure(done.error());
+      return log_.parts().folder.io_failure(done.error());
     left = left.subspan(size);
   }
   Buffer().swap(scan.producers);
@@ -169,34 +170,34 @@ StorageResult<void> LogLoader::Recovery::finish(Scan& scan) {
     if (kept_ <= scan.index) return {};
   }
   {
-    const MutexLock state(log_.locks().state());
+    const MutexLock state(log_.parts().locks.state());
     for (const auto& [entry, is_confirmed] : scan.epochs) {
-      const auto latest = log_.leader_epochs().cache().latest();
+      const auto latest = log_.parts().epochs.cache().latest();
       // A single batch with a lower epoch may be damaged.
       if (!latest || entry.epoch > latest->epoch ||
           (is_confirmed && entry.start_offset > latest->start_offset))
-        log_.leader_epochs().assign(entry.epoch, entry.start_offset);
+        log_.parts().epochs.assign(entry.epoch, entry.start_offset);
     }
   }
   loader_.end_offset_ = std::max(loader_.end_offset_, scan.end_offset);
   if (scan.fault.empty()) {
     // Writes the indexes of closed segments; those of the active segment stay in memory.
     if (scan.index + 1 < segments_.size())
-      if (auto done = segment.store_indexes(); !done) return log_.folder().io_failure(done.error());
+      if (auto done = segment.store_indexes(); !done) return log_.parts().folder.io_failure(done.error());
     return {};
   }
   recovery_logger.warn("Removing ", segment.size() - scan.good_bytes, " bytes from ", segment.path(".log"),
                        " at position ", scan.good_bytes, ", offset ", loader_.end_offset_, ": ", scan.fault);
   auto file = segment.file();
-  if (!file) return log_.folder().io_failure(file.error());
+  if (!file) return log_.parts().folder.io_failure(file.error());
   // A full disk must not keep the log from opening.
   if (auto done = set_aside(log_.files(), log_.directory(), loader_.end_offset_, **file, scan.good_bytes,
                             segment.size());
       !done && !done.error().is_no_space())
-    return log_.folder().io_failure(done.error());
+    return log_.parts().folder.io_failure(done.error());
   if (auto truncated = (*file)->truncate(scan.good_bytes); !truncated)
-    return log_.folder().io_failure(truncated.error());
-  log_.segment_list().subtract_bytes(segment.size() - scan.good_bytes);
+    return log_.parts().folder.io_failure(truncated.error());
+  log_.parts().segments.subtract_bytes(segment.size() - scan.good_bytes);
   segment.set_size(scan.good_bytes);
   segment.order().truncate(scan.good_bytes);
   end_log_at(scan.index + 1);

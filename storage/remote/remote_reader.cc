@@ -4,6 +4,7 @@
 
 #include "common/strings/text.h"
 #include "storage/log/index_file.h"
+#include "storage/log/log_tiering.h"
 #include "storage/log/log_timestamps.h"
 #include "storage/remote/index_cache.h"
 #include "storage/remote/read_ahead.h"
@@ -82,7 +83,7 @@ RemoteReader::RemoteReader(ObjectStore& store, RemoteLog& remote, const Log& log
 
 void align(RemoteLog& remote, const Log& log) {
   const std::int64_t end = log.log_end_offset();  // first, so that the epochs cover it
-  const std::vector<EpochEntry> epochs = log.leader_epochs().entries();
+  const std::vector<EpochEntry> epochs = log.epochs();
   remote.align(log.log_start_offset(), end, epochs);
 }
 

@@ -4,6 +4,7 @@
 
 #include "common/strings/text.h"
 #include "records/batch_builder.h"
+#include "storage/log/log_parts.h"
 
 namespace barnabas::storage {
 
@@ -40,7 +41,7 @@ StorageResult<void> lead_after(Log& log, const RemotePrefix& prefix, std::int32_
 }
 
 StorageResult<void> abort_open_transactions(Log& log, std::int32_t leader_epoch) {
-  for (const ActiveProducer& producer : log.producers().active()) {
+  for (const ActiveProducer& producer : log.active_producers()) {
     if (producer.transaction_start_offset < 0) continue;
     records::BatchOptions options;
     options.producer_id = producer.producer_id;
@@ -53,8 +54,8 @@ StorageResult<void> abort_open_transactions(Log& log, std::int32_t leader_epoch)
         !done)
       return std::unexpected(done.error());
   }
-  log.producers().expire();
-  return log.flusher().flush();
+  log.parts().producers.expire();
+  return log.flush();
 }
 
 StorageResult<void> skip_to(Log& log, std::int64_t end, std::int32_t leader_epoch) {
@@ -69,7 +70,7 @@ StorageResult<void> skip_to(Log& log, std::int64_t end, std::int32_t leader_epoc
       records::BatchBuilder(options).build(static_cast<std::int32_t>(end - options.base_offset - 1));
   const records::BatchView batch(empty);
   if (auto done = log.append_as_follower({&batch, 1}); !done) return std::unexpected(done.error());
-  return log.flusher().flush();
+  return log.flush();
 }
 
 }  // namespace barnabas::storage

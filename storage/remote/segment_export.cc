@@ -4,6 +4,7 @@
 
 #include "common/strings/text.h"
 #include "storage/damage/log_check.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/segment.h"
 
 namespace barnabas::storage {
@@ -11,8 +12,8 @@ namespace barnabas::storage {
 StorageResult<ExportedSegment> export_segment(Log& log, const Segment& segment, std::int64_t end) {
   constexpr std::int64_t kCheckedAtOnce = 16 << 20;
   {
-    const MutexLock flusher(log.locks().flusher());
-    if (auto done = log.flusher().flush_locked(FlushExtent::kClosedSegments); !done)
+    const MutexLock flusher(log.parts().locks.flusher());
+    if (auto done = log.parts().flusher.flush_locked(FlushExtent::kClosedSegments); !done)
       return std::unexpected(done.error());
   }
   for (std::int64_t offset = segment.base_offset();
@@ -24,8 +25,8 @@ StorageResult<ExportedSegment> export_segment(Log& log, const Segment& segment, 
   if (log.damage())
     return fail(StorageErrorCode::kDamaged, concat("this replica of ", log.partition(), " is damaged"));
 
-  const MutexLock swap(log.locks().swap());
-  if (log.folder().is_closed() || segment.files().are_deleted())
+  const MutexLock swap(log.parts().locks.swap());
+  if (log.parts().folder.is_closed() || segment.files().are_deleted())
     return fail(StorageErrorCode::kClosed, "the segment was deleted");
   auto prefix = log.tiering().prefix_until(end);
   if (!prefix) return std::unexpected(prefix.error());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "storage/log/log_tiering.h"
 #include "storage/log/segment.h"
 
 namespace barnabas::storage {

@@ -229,7 +229,7 @@ Verdict PartitionModel::check_producers(const Log& log, const Buffer& bytes) con
   });
   const auto open = replay().open;
   for (const auto& entry : wanted.entries()) {
-    const auto known = log.producers().find(entry.producer_id);
+    const auto known = log.find_producer(entry.producer_id);
     // In a compacted log, the marker that raised the epoch may be removed.
     const bool later = compacted_ && known && known->epoch > entry.epoch;
     // A power loss can take the marker of a transaction whose first records are deleted. A snapshot then

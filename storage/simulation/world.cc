@@ -147,7 +147,7 @@ void World::start() {
     partition.log = *log;
     partition.commit = std::make_shared<storage::GroupCommit>(*log, pool_, [] {});
     (void)partition.log->assign_epoch(leader_epoch_);
-    if (partition.log->journal().commit()) partition.log->raise_high_watermark(partition.log->durable_end());
+    if (partition.log->commit()) partition.log->raise_high_watermark(partition.log->durable_end());
     if (auto found = partition.model.take_over(*partition.log)) return failed(std::move(found));
     partition.model.seen(partition.log->high_watermark());
     look_for_damage(partition);

@@ -56,7 +56,7 @@ void fill(Log& log) {
   }
   ASSERT_TRUE(append(log, keyed("a", "active")));
   ASSERT_TRUE(append(log, keyed("above", "1")));
-  ASSERT_TRUE(log.flusher().flush());
+  ASSERT_TRUE(log.flush());
 }
 
 // The keys and last values that read_committed consumers see, without tombstones.

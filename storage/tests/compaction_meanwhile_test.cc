@@ -136,7 +136,7 @@ TEST(CompactionRecovery, TransactionStaysCommittedAfterItsMarkerIsRemoved) {
     ASSERT_TRUE(append(*log, keyed("large", std::string(9'800, 'x'))));  // prevents merging into its segment
     ASSERT_TRUE(append(*log, transactional(9, 0, "a", "1")));
     ASSERT_TRUE(log->roll());
-    ASSERT_TRUE(log->flusher().flush());
+    ASSERT_TRUE(log->flush());
     logs->checkpoint_recovery_points();
     ASSERT_TRUE(append(*log, marker_batch(9, 0, true), {.origin = AppendOrigin::kCoordinator}));
     ASSERT_TRUE(append(*log, keyed("middling", std::string(1'000, 'x'))));  // keeps its segment apart

@@ -96,8 +96,7 @@ StorageResult<CleaningReport> compact(Log& log, const CompactionOptions& options
   limits.io_bytes = options.io_bytes;
   limits.secret = {1, 2};
   return LogCleaning(
-             log, std::move(*plan), limits, options.now_ms, [&log] { return log.flusher().flush(); },
-             options.pace)
+             log, std::move(*plan), limits, options.now_ms, [&log] { return log.flush(); }, options.pace)
       .run();
 }
 

@@ -2,6 +2,7 @@
 #include "common/strings/text.h"
 #include "records/compression.h"
 #include "storage/log/inventory.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/segment.h"
 #include "storage/tests/compaction_support.h"
 
@@ -203,7 +204,7 @@ TEST_F(Compaction, RemovesAbortedDataAndKeepsMarkerForDeleteRetention) {
   // The cleaning still finds its empty batch, so the marker stays too.
   EXPECT_EQ(cleaned(kNow + 5 * kRetention), "0:a=1 [2] <3 abort> 4:c=1 5:d=1");
   harness.clock.advance_ms(harness.environment.producer_expiration_ms + 1);
-  log->producers().expire();
+  log->parts().producers.expire();
   add(keyed("e", "1"));
   roll();
   EXPECT_EQ(cleaned(kNow + 6 * kRetention), "0:a=1 <3 abort> 4:c=1 5:d=1 6:e=1");
@@ -293,7 +294,7 @@ TEST_F(Compaction, SequenceNumbersSurviveCleaningAndRestart) {
       ASSERT_TRUE(files.remove_file(path));
     }
   log = harness.open({.recovery_point = 0}).value();
-  EXPECT_EQ(log->producers().find(5)->last_sequence(), 1);
+  EXPECT_EQ(log->find_producer(5)->last_sequence(), 1);
 }
 
 TEST_F(Compaction, TakesAsManyPassesAsTheMapNeeds) {
@@ -427,7 +428,7 @@ TEST_F(Compaction, TruncationStopsCleaning) {
   ASSERT_FALSE(report);
   EXPECT_EQ(report.error().code, StorageErrorCode::kClosed);
   EXPECT_EQ(picture(*log), "0:a=0 1:a=1 2:a=2 3:a=3");
-  EXPECT_EQ(log->segment_list().take_lowest_truncation(), 4);
+  EXPECT_EQ(log->parts().segments.take_lowest_truncation(), 4);
   for (const std::string& path : files.paths()) EXPECT_FALSE(path.ends_with(".cleaned")) << path;
 }
 

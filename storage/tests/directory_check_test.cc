@@ -110,8 +110,8 @@ TEST_F(DirectoryCheck, ExaminesTheResultOfAnInterruptedCompaction) {
 
 TEST_F(DirectoryCheck, FindsNothingInARunningOrStoppedLog) {
   EXPECT_EQ(summary(), "");
-  ASSERT_TRUE(log->flusher().flush());
-  ASSERT_TRUE(log->inventory().store());
+  ASSERT_TRUE(log->flush());
+  ASSERT_TRUE(log->store_inventory());
   EXPECT_EQ(summary(), "");
   stop();
   EXPECT_EQ(summary(), "");
@@ -164,8 +164,8 @@ TEST_F(DirectoryCheck, CheckpointShowsAnEarlyEndAndAMissingPartition) {
 }
 
 TEST_F(DirectoryCheck, OnlyUnsyncedDataCanBeATornEnd) {
-  ASSERT_TRUE(log->flusher().flush());
-  ASSERT_TRUE(log->inventory().store());
+  ASSERT_TRUE(log->flush());
+  ASSERT_TRUE(log->store_inventory());
   ASSERT_TRUE(append(*log, make_batch({}), {}, 3));
   resize(file(20, ".log"), -5);
   EXPECT_EQ(summary(), concat("torn ", file(20, ".log"), "\n"));

@@ -164,7 +164,7 @@ TEST_F(Reserve, AStartMakesOneFromIndexesAndLosesNoRecord) {
   }
   const auto offsets = all_offsets(*log);
   files.set_capacity(2 * kDiskBytes);
-  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->flush());
   logs->checkpoint_recovery_points();
   leave_no_space();
   start();

@@ -86,7 +86,7 @@ void check(LogHarness& harness, const Told& told) {
   std::int64_t batches = 0;
   const Buffer before = all_bytes(log);
   for (const auto& batch : split_all(before)) batches += batch.is_control() ? 0 : 1;
-  if (batches == 0 || batches >= kBatches || (*opened)->producers().find(1)->transaction_first_offset >= 0)
+  if (batches == 0 || batches >= kBatches || (*opened)->find_producer(1)->transaction_first_offset >= 0)
     return;
   const Buffer again = batch_number(static_cast<int>(batches) - 1);
   const auto repeated = log.append_as_leader(split_all(again), 3);

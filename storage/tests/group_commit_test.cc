@@ -36,7 +36,7 @@ class Group : public ::testing::Test {
     auto opened = harness.open({.is_new = true});
     ASSERT_TRUE(opened) << opened.error().to_string();
     log = *opened;
-    ASSERT_TRUE(log->flusher().flush());
+    ASSERT_TRUE(log->flush());
     commit = std::make_shared<GroupCommit>(log, pool, [this] { ++rounds; });
     files.set_trace([this](const std::string& what) { syncs += what.starts_with("sync ") ? 1 : 0; });
   }
@@ -132,7 +132,7 @@ TEST_F(Group, FailedSyncAcknowledgesNothingAndIsNotTriedAgain) {
     SimulatedFileSystem disk;
     LogHarness other{disk};
     log = other.open({.is_new = true}).value();
-    ASSERT_TRUE(log->flusher().flush());
+    ASSERT_TRUE(log->flush());
     commit = std::make_shared<GroupCommit>(log, pool, [] {});
     answers.clear();
     wait(write());
@@ -163,7 +163,7 @@ TEST_F(Group, RecordsBecomeReadableWhenAShortageHasEnded) {
   }
   ASSERT_EQ(answers.size(), 2u);
   ASSERT_EQ(std::ranges::count(answers, "ok"), 0);
-  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->flush());
   ASSERT_EQ(pool.timers.size(), 1u);
   pool.timers.front()();
   pool.run();

@@ -12,6 +12,7 @@
 #include "common/logging.h"
 #include "common/strings/text.h"
 #include "storage/directories/log_manager.h"
+#include "storage/log/log_parts.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {
@@ -49,7 +50,7 @@ struct JournaledDisk {
   void commit(std::int32_t partition, int batches = 1) {
     for (int i = 0; i < batches; ++i) {
       ASSERT_TRUE(append(*log(partition), make_batch({})));
-      ASSERT_TRUE(log(partition)->journal().commit());
+      ASSERT_TRUE(log(partition)->commit());
     }
   }
   std::vector<std::string> journals() const {
@@ -79,7 +80,7 @@ TEST(Journal, OneSyncMakesManyPartitionsDurable) {
     if (what.starts_with("sync")) syncs.push_back(what);
   });
   for (std::int32_t i = 0; i < 20; ++i) ASSERT_TRUE(append(*disk.log(i), make_batch({})));
-  for (std::int32_t i = 0; i < 20; ++i) ASSERT_TRUE(disk.log(i)->journal().commit());
+  for (std::int32_t i = 0; i < 20; ++i) ASSERT_TRUE(disk.log(i)->commit());
   EXPECT_THAT(syncs, ::testing::ElementsAre(::testing::HasSubstr("barnabas.journal")));
   disk.files.set_trace({});
   disk.crash(CrashLoss::kAllUnsynced, /*uses_journal=*/false);
@@ -113,7 +114,7 @@ TEST(Journal, NewLogsShareTheirFirstSyncs) {
     NewLogsDisk disk(seed);
     for (std::int32_t i = 0; i < 20; ++i) ASSERT_TRUE(append(*disk.log(i), make_batch({})));
     EXPECT_LE(disk.count_syncs([&] {
-      for (std::int32_t i = 0; i < 20; ++i) ASSERT_TRUE(disk.log(i)->journal().commit());
+      for (std::int32_t i = 0; i < 20; ++i) ASSERT_TRUE(disk.log(i)->commit());
     }),
               3);
     if (seed % 4 == 0) disk.crash(CrashLoss::kNothing);  // the start deletes the journal
@@ -123,7 +124,7 @@ TEST(Journal, NewLogsShareTheirFirstSyncs) {
       ASSERT_NE(log, nullptr) << seed;
       EXPECT_EQ(log->log_end_offset(), 1) << seed;
       EXPECT_EQ(log->topic_id(), Uuid::reserved(150)) << seed;
-      EXPECT_EQ(log->leader_epochs().latest(), 0) << seed;
+      EXPECT_EQ(log->latest_epoch(), 0) << seed;
     }
   }
 }
@@ -145,7 +146,7 @@ TEST(Journal, CheckpointsAndStartsFlushManyLogsTogether) {
       disk.crash();
       for (std::int32_t i = 0; i < 60; ++i) {
         EXPECT_EQ(disk.log(i)->log_end_offset(), 1);
-        EXPECT_EQ(disk.log(i)->leader_epochs().latest(), 0);
+        EXPECT_EQ(disk.log(i)->latest_epoch(), 0);
       }
     }
 }
@@ -156,17 +157,17 @@ TEST(Journal, AStartFlushesManyRolledLogsTogether) {
     NewLogsDisk disk(seed);
     disk.config->segment_bytes = static_cast<std::int32_t>(make_batch({}).size());
     for (std::int32_t i = 0; i < 20; ++i) disk.commit(i, 4);
-    ASSERT_EQ(disk.log(0)->segment_list().copy().size(), 4u);
+    ASSERT_EQ(disk.log(0)->parts().segments.copy().size(), 4u);
     EXPECT_LE(disk.count_syncs([&] { disk.crash(CrashLoss::kNothing); }), 20);
     EXPECT_TRUE(disk.journals().empty());
-    const auto flush_first_log = [&] { ASSERT_TRUE(disk.log(0)->flusher().flush()); };
+    const auto flush_first_log = [&] { ASSERT_TRUE(disk.log(0)->flush()); };
     EXPECT_EQ(disk.count_syncs(flush_first_log), 0);
     if (seed % 3 == 1) disk.logs->flush_due_logs();
     if (seed % 3 == 2) disk.logs->shutdown(1);
     disk.crash(seed % 2 == 0 ? CrashLoss::kRandom : CrashLoss::kAllUnsynced);
     for (std::int32_t i = 0; i < 20; ++i) {
       EXPECT_EQ(disk.log(i)->log_end_offset(), 4);
-      EXPECT_EQ(disk.log(i)->segment_list().copy().size(), 4u);
+      EXPECT_EQ(disk.log(i)->parts().segments.copy().size(), 4u);
     }
   }
 }
@@ -184,7 +185,7 @@ TEST(Journal, ALargeCheckpointOfNewLogsSyncsTheFileSystemOnlyIfSyncsAreSlow) {
     for (int batch = 0; batch < 20; ++batch) {
       for (std::int32_t i = 0; i < 60; ++i)
         ASSERT_TRUE(append(*disk.log(i), make_batch({.value_bytes = 60'000})));
-      for (std::int32_t i = 0; i < 60; ++i) ASSERT_TRUE(disk.log(i)->journal().commit());
+      for (std::int32_t i = 0; i < 60; ++i) ASSERT_TRUE(disk.log(i)->commit());
     }
     ASSERT_EQ(disk.log(59)->recovery_point(), 0);
     int joint_syncs = 0;
@@ -204,17 +205,17 @@ TEST(Journal, AJointFlushCoversNothingThatHappensAfterItsSync) {
     NewLogsDisk disk;
     const std::shared_ptr<Log> log = disk.log(0);
     disk.commit(0, 2);
-    const auto flush = log->flusher().begin_joint_flush();
+    const auto flush = log->parts().flusher.begin_joint_flush();
     ASSERT_TRUE(flush && disk.files.sync_all("/d1"));
     ASSERT_TRUE(log->truncate_to(truncates ? 1 : 2));
     ASSERT_TRUE(append(*log, make_batch({})));
     ASSERT_TRUE(log->assign_epoch(1));
-    log->folder().note_new_names();
-    log->flusher().end_joint_flush(*flush);
+    log->parts().folder.note_new_names();
+    log->parts().flusher.end_joint_flush(*flush);
     EXPECT_EQ(log->recovery_point(), log->log_end_offset() - 1);
-    EXPECT_TRUE(log->folder().has_unsynced_names());
-    const MutexLock state(log->locks().state());
-    EXPECT_TRUE(log->leader_epochs().is_dirty());
+    EXPECT_TRUE(log->parts().folder.has_unsynced_names());
+    const MutexLock state(log->parts().locks.state());
+    EXPECT_TRUE(log->parts().epochs.is_dirty());
   }
 }
 
@@ -222,10 +223,10 @@ TEST(Journal, AJointFlushCoversNoSegmentThatIsClosedAfterItsSync) {
   NewLogsDisk disk;
   const std::shared_ptr<Log> log = disk.log(0);
   disk.commit(0, 2);
-  const auto flush = log->flusher().begin_joint_flush();
+  const auto flush = log->parts().flusher.begin_joint_flush();
   ASSERT_TRUE(flush && disk.files.sync_all("/d1") && log->roll());
-  log->flusher().end_joint_flush(*flush);
-  EXPECT_EQ(log->flusher().recovery_start(), 0) << "the indexes are written after the sync";
+  log->parts().flusher.end_joint_flush(*flush);
+  EXPECT_EQ(log->parts().flusher.recovery_start(), 0) << "the indexes are written after the sync";
 }
 
 TEST(Journal, NewLogsThatExceedTheReserveSyncTheirOwnFiles) {
@@ -269,9 +270,9 @@ TEST(Journal, APostponedRollLosesNoCommit) {
     for (std::uint64_t step = 1; step <= 7 + seed % 9; ++step) {
       disk.log(0);
       EXPECT_EQ(disk.count_syncs([&] { ASSERT_TRUE(disk.append_with(Waiting::kAvoided)); }), 0);
-      if (step % 3 == 0) ASSERT_TRUE(disk.log(0)->flusher().flush_if_due());
+      if (step % 3 == 0) ASSERT_TRUE(disk.log(0)->parts().flusher.flush_if_due());
       if (disk.random->below(2) == 0) continue;
-      ASSERT_TRUE(disk.log(0)->journal().commit());
+      ASSERT_TRUE(disk.log(0)->commit());
       committed = disk.log(0)->log_end_offset();
     }
     EXPECT_GE(disk.log(0)->segments().size(), 3U);
@@ -319,7 +320,7 @@ TEST(Journal, LargeAppendsAreWrittenOnlyOnce) {
   for (int round = 0; round < 3; ++round) {
     ASSERT_TRUE(append(*disk.log(0), make_batch({.value_bytes = 100'000})));
     ASSERT_TRUE(append(*disk.log(0), make_batch({.value_bytes = 10'000})));
-    ASSERT_TRUE(disk.log(0)->journal().commit());
+    ASSERT_TRUE(disk.log(0)->commit());
   }
   EXPECT_EQ(disk.log(0)->recovery_point(), 7);
   EXPECT_TRUE(disk.journals().empty());
@@ -332,7 +333,7 @@ TEST(Journal, OnAFullDiskTheLogsSyncTheirOwnFiles) {
   disk.commit(0, 3);
   ASSERT_TRUE(append(*disk.log(0), make_batch({})));
   disk.files.set_capacity(0);
-  EXPECT_TRUE(disk.log(0)->journal().commit());
+  EXPECT_TRUE(disk.log(0)->commit());
   EXPECT_TRUE(disk.journals().empty());
   disk.files.set_capacity(INT64_MAX);
   disk.crash();
@@ -481,7 +482,7 @@ TEST(Journal, ADamagedCancellationDoesNotPutOldRecordsAfterANewEpoch) {
   ASSERT_TRUE(disk.log(0)->truncate_to(1));
   const Buffer batch = make_batch({});
   ASSERT_TRUE(disk.log(0)->append_as_leader(split_all(batch), 7));
-  ASSERT_TRUE(disk.log(0)->journal().commit());
+  ASSERT_TRUE(disk.log(0)->commit());
   disk.logs.reset();
   disk.files.crash(CrashLoss::kAllUnsynced);
   Buffer damaged = disk.files.content(path).value();
@@ -489,7 +490,7 @@ TEST(Journal, ADamagedCancellationDoesNotPutOldRecordsAfterANewEpoch) {
   disk.files.put(path, damaged);
   disk.start();
   EXPECT_EQ(disk.log(0)->log_end_offset(), 2);
-  EXPECT_EQ(disk.log(0)->leader_epochs().latest(), 7);
+  EXPECT_EQ(disk.log(0)->latest_epoch(), 7);
 }
 
 TEST(Journal, ACommitSurvivesAfterTheEpochHasGoneBack) {
@@ -497,9 +498,9 @@ TEST(Journal, ACommitSurvivesAfterTheEpochHasGoneBack) {
   const Buffer batch = make_batch({});
   for (const std::int32_t epoch : {7, 7, 2, 2}) {
     ASSERT_TRUE(disk.log(0)->assign_epoch(epoch));
-    ASSERT_TRUE(disk.log(0)->flusher().flush());
+    ASSERT_TRUE(disk.log(0)->flush());
     ASSERT_TRUE(disk.log(0)->append_as_leader(split_all(batch), epoch));
-    ASSERT_TRUE(disk.log(0)->journal().commit());
+    ASSERT_TRUE(disk.log(0)->commit());
     if (disk.log(0)->log_end_offset() > 2) disk.crash();
   }
   EXPECT_EQ(disk.log(0)->log_end_offset(), 4);
@@ -625,7 +626,7 @@ class JournalRun {
     known.has_news |= done.has_value();
   }
   static void commit(Log& log, Known& known) {
-    if (!log.journal().commit()) return;
+    if (!log.commit()) return;
     ASSERT_EQ(log.durable_end(), log.log_end_offset());
     known.committed = known.written;
     if (known.has_news) known.earlier.clear();

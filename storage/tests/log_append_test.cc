@@ -1,3 +1,4 @@
+#include "storage/log/log_parts.h"
 #include "storage/log/segment.h"
 #include "storage/tests/support.h"
 
@@ -40,7 +41,7 @@ TEST_F(LogAppend, GivesOffsetsAndLeaderEpochWithoutTouchingTheInput) {
   EXPECT_EQ(batches[1].leader_epoch(), 7);
   EXPECT_TRUE(batches[1].crc_is_valid());
   EXPECT_EQ(log->size_bytes(), static_cast<std::int64_t>(bytes.size()));
-  EXPECT_EQ(log->leader_epochs().latest(), 7);
+  EXPECT_EQ(log->latest_epoch(), 7);
 }
 
 TEST_F(LogAppend, SeveralBatchesAreOneWrite) {
@@ -105,7 +106,7 @@ TEST_F(LogAppend, FollowerKeepsOffsetsAndEpochs) {
   const Buffer first = make_batch(spec);
   ASSERT_TRUE(log->append_as_follower(split_all(first)));
   EXPECT_EQ(log->log_end_offset(), 12);
-  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{3, 10}}));
+  EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{3, 10}}));
   EXPECT_EQ(log->append_as_follower(split_all(first)).error().code, StorageErrorCode::kUnexpectedOffset);
   spec.options.base_offset = 20;
   spec.options.leader_epoch = 2;
@@ -211,10 +212,10 @@ TEST_F(LogAppend, FlushTimeIsCountedFromTheFirstUnflushedAppend) {
   const auto log = open();
   ASSERT_TRUE(append(*log, make_batch({})));
   harness.clock.advance_ms(99);
-  ASSERT_TRUE(log->flusher().flush_if_due());
+  ASSERT_TRUE(log->parts().flusher.flush_if_due());
   EXPECT_EQ(log->recovery_point(), 0);
   harness.clock.advance_ms(1);
-  ASSERT_TRUE(log->flusher().flush_if_due());
+  ASSERT_TRUE(log->parts().flusher.flush_if_due());
   EXPECT_EQ(log->recovery_point(), 1);
 }
 
@@ -224,19 +225,19 @@ TEST_F(LogAppend, ANewSegmentMakesOnlyTheClosedOnesDue) {
   ASSERT_TRUE(append(*log, make_batch({.count = 2})));
   ASSERT_TRUE(log->roll());
   ASSERT_TRUE(append(*log, make_batch({})));
-  ASSERT_TRUE(log->flusher().flush_if_due());
+  ASSERT_TRUE(log->parts().flusher.flush_if_due());
   EXPECT_EQ(log->recovery_point(), 2);
   harness.clock.advance_ms(100);
-  ASSERT_TRUE(log->flusher().flush_if_due());
+  ASSERT_TRUE(log->parts().flusher.flush_if_due());
   EXPECT_EQ(log->recovery_point(), 3);
 }
 
 TEST_F(LogAppend, ConcurrentFlushesShareOneSync) {
   const auto log = open();
   ASSERT_TRUE(append(*log, make_batch({.count = 5})));
-  ASSERT_TRUE(log->flusher().flush_to(2));
+  ASSERT_TRUE(log->flush_to(2));
   const auto before = files.operations();
-  ASSERT_TRUE(log->flusher().flush_to(5));
+  ASSERT_TRUE(log->flush_to(5));
   EXPECT_EQ(files.operations(), before);
 }
 
@@ -269,13 +270,13 @@ TEST_F(LogAppend, FailedWriteOrSyncTakesTheDirectoryOffline) {
     const auto appended = append(*log, make_batch({}));
     EXPECT_EQ(appended.has_value(), fail_sync);
     if (fail_sync) {
-      EXPECT_FALSE(log->flusher().flush());
+      EXPECT_FALSE(log->flush());
     }
     EXPECT_EQ(reported, "/data");
     EXPECT_TRUE(log->is_offline());
     EXPECT_EQ(append(*log, make_batch({})).error().code, StorageErrorCode::kDirectoryOffline);
     EXPECT_EQ(log->read(0, 100, true, ReadBound::kLogEnd).error().code, StorageErrorCode::kDirectoryOffline);
-    EXPECT_EQ(log->flusher().flush().error().code, StorageErrorCode::kDirectoryOffline);
+    EXPECT_EQ(log->flush().error().code, StorageErrorCode::kDirectoryOffline);
   }
 }
 
@@ -283,7 +284,7 @@ TEST_F(LogAppend, NewDirectoryHoldsPartitionMetadataOnly) {
   const auto log = open({.is_new = true});
   EXPECT_EQ(files.paths(), (std::vector<std::string>{"/data/topic-0/partition.metadata"}));
   EXPECT_EQ(log->log_end_offset(), 0);
-  EXPECT_EQ(log->folder().set_topic_id(Uuid::reserved(201)).error().code,
+  EXPECT_EQ(log->parts().folder.set_topic_id(Uuid::reserved(201)).error().code,
             StorageErrorCode::kInconsistentTopicId);
   EXPECT_EQ(log->topic_id(), Uuid::reserved(200));
 }
@@ -302,10 +303,10 @@ TEST_F(LogAppend, TooManyOpenFilesFailOnlyTheRequest) {
   EXPECT_EQ(append(*log, make_batch({})).error().code, StorageErrorCode::kNoSpace);
   harness.config->flush_ms = 0;
   files.fail_at(files.operations() + 1, EMFILE);
-  EXPECT_EQ(log->flusher().flush_if_due().error().code, StorageErrorCode::kNoSpace);
+  EXPECT_EQ(log->parts().flusher.flush_if_due().error().code, StorageErrorCode::kNoSpace);
   EXPECT_FALSE(log->is_offline());
   EXPECT_TRUE(append(*log, make_batch({})));
-  EXPECT_TRUE(log->flusher().flush_if_due());
+  EXPECT_TRUE(log->parts().flusher.flush_if_due());
   EXPECT_EQ(log->recovery_point(), 2);
 }
 
@@ -319,8 +320,8 @@ TEST_F(LogAppend, RetriedFlushSyncsEverything) {
     const auto log = other.open().value();
     for (int i = 0; i < 4; ++i) ASSERT_TRUE(append(*log, make_batch({})));
     limited.fail_at(limited.operations() + ++step, EMFILE);
-    failed = !log->flusher().flush();
-    ASSERT_TRUE(log->flusher().flush()) << "after operation " << step;
+    failed = !log->flush();
+    ASSERT_TRUE(log->flush()) << "after operation " << step;
     limited.crash(CrashLoss::kAllUnsynced);
     EXPECT_EQ(other.open().value()->log_end_offset(), 4) << "operation " << step;
   }

@@ -47,7 +47,7 @@ void check_producers(const Log& log) {
     for (const auto& transaction : changes.completed) wanted.complete(transaction);
   }
   for (const ProducerEntry& entry : wanted.entries()) {
-    const auto known = log.producers().find(entry.producer_id);
+    const auto known = log.find_producer(entry.producer_id);
     ASSERT_TRUE(known) << "ProducersAgree";
     EXPECT_EQ(known->epoch, entry.epoch) << "ProducersAgree";
     EXPECT_EQ(known->transaction_first_offset, entry.transaction_first_offset) << "ProducersAgree";
@@ -104,7 +104,7 @@ void check_aborted(const Log& log) {
 void check_epochs(const Log& log) {
   const Buffer bytes = all_bytes(log);
   for (const auto& batch : split_all(bytes)) {
-    const auto epoch = log.leader_epochs().epoch_of(std::max(batch.base_offset(), log.log_start_offset()));
+    const auto epoch = log.epoch_of(std::max(batch.base_offset(), log.log_start_offset()));
     ASSERT_TRUE(epoch) << "EpochsAgree";
     EXPECT_EQ(*epoch, batch.leader_epoch()) << "EpochsAgree at " << batch.base_offset();
   }

@@ -103,7 +103,7 @@ TEST_F(Cleaner, OnlyTheReadsOfRecordsHaveALowPriority) {
   int of_reads = -1, of_syncs = -1;
   const auto settle = [&] {
     of_syncs = niceness();
-    return log->flusher().flush();
+    return log->flush();
   };
   const auto pace = [&](std::int64_t bytes) {
     if (bytes > 0) of_reads = niceness();

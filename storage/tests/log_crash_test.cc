@@ -72,7 +72,7 @@ void live(Machine& machine, History& history) {
                     coordinator))
       return;
     if (round == 1 || round == 4) {
-      if (!log.flusher().flush()) return;
+      if (!log.flush()) return;
       history.durable = std::max(history.durable, log.recovery_point());
     }
     if (round == 3) {
@@ -182,7 +182,7 @@ void rewrite(Machine& machine, Rewritten& history) {
   for (int i = 0; i < 8; ++i) {
     if (!append(log, data_batch(1, 0, i * 2, 2), {}, 1)) return;
     note(history.before);
-    if (i == 4 && !log.flusher().flush()) return;
+    if (i == 4 && !log.flush()) return;
     history.durable = log.recovery_point();
   }
   note(history.after);
@@ -191,7 +191,7 @@ void rewrite(Machine& machine, Rewritten& history) {
     if (!append(log, data_batch(2, 0, i, 1, true), {}, 2)) return;
     note(history.after);
     if (i != 2) continue;
-    if (!log.flusher().flush()) return;
+    if (!log.flush()) return;
     history.cut_durable = true;
     history.durable = log.recovery_point();
   }

@@ -3,6 +3,7 @@
 
 #include "common/logging.h"
 #include "storage/log/inventory.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/log_timestamps.h"
 #include "storage/log/segment.h"
@@ -51,7 +52,7 @@ TEST_F(LogCut, DeleteRecordsMovesTheStartUpToTheWatermarkOnly) {
   EXPECT_EQ(log->delete_records_before(2).value(), 5);
   EXPECT_EQ(log->log_start_offset(), 5);
   EXPECT_EQ(all_offsets(*log), range(5, 12));
-  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{0, 5}}));
+  EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{0, 5}}));
   // Only whole segments below the log start are deleted.
   EXPECT_EQ(enforce_retention(*log).value(), 1u);
   EXPECT_EQ(bases(), (std::vector<std::int64_t>{4, 8}));
@@ -73,10 +74,10 @@ TEST_F(LogCut, TruncationDoesNotTakeADamagedOffsetForAGap) {
       Buffer field(8);
       store_be(field.data(), wrong);
       const auto position = static_cast<std::int64_t>(size) * damaged;
-      ASSERT_TRUE(cut->segment_list().copy().front()->file().value()->write_at(position, field));
+      ASSERT_TRUE(cut->parts().segments.copy().front()->file().value()->write_at(position, field));
       ASSERT_TRUE(cut->truncate_to(11));
       EXPECT_EQ(cut->segments().size(), 1u);
-      EXPECT_EQ(cut->segment_list().copy().front()->size(), 11 * size);
+      EXPECT_EQ(cut->parts().segments.copy().front()->size(), 11 * size);
       EXPECT_EQ(cut->log_end_offset(), 11);
       EXPECT_EQ(suspected, damaged < 11 ? std::optional<std::int64_t>(damaged) : std::nullopt);
     }
@@ -90,7 +91,7 @@ TEST_F(LogCut, TruncationKeepsTheProducersBehindADamagedOffset) {
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(append(*log, make_batch({})));
   const Buffer wrong{1};
   const auto position = static_cast<std::int64_t>(make_batch({}).size()) * 3 + 6;  // 3 becomes 259
-  ASSERT_TRUE(log->segment_list().copy().front()->file().value()->write_at(position, wrong));
+  ASSERT_TRUE(log->parts().segments.copy().front()->file().value()->write_at(position, wrong));
   ASSERT_TRUE(log->truncate_to(22));
   ASSERT_TRUE(append(*log, repeated));
   EXPECT_EQ(log->log_end_offset(), 22);
@@ -99,9 +100,9 @@ TEST_F(LogCut, TruncationKeepsTheProducersBehindADamagedOffset) {
 TEST_F(LogCut, TruncationToTheEndForgetsEpochsWithoutRecords) {
   fill(1);
   ASSERT_TRUE(log->assign_epoch(3));
-  EXPECT_EQ(log->leader_epochs().latest(), 3);
+  EXPECT_EQ(log->latest_epoch(), 3);
   ASSERT_TRUE(log->truncate_to(log->log_end_offset()));
-  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{0, 0}}));
+  EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{0, 0}}));
   EXPECT_EQ(all_offsets(*log), range(0, 4));
 }
 
@@ -160,21 +161,21 @@ TEST_F(LogCut, TruncationDropsRecordsEpochsAndProducers) {
   ASSERT_TRUE(log->roll());
   ASSERT_TRUE(append(*log, data_batch(1, 0, 2), {}, 2));
   ASSERT_TRUE(append(*log, data_batch(2, 0, 0, 3), {}, 3));
-  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->flush());
   ASSERT_TRUE(log->truncate_to(4));  // inside the last batch
   EXPECT_EQ(log->log_end_offset(), 4);
   EXPECT_EQ(log->recovery_point(), 4) << "the gap before the new segment is synced";
   EXPECT_EQ(log->high_watermark(), 4);
   EXPECT_EQ(all_offsets(*log), range(0, 3));
-  EXPECT_FALSE(log->producers().find(2));
-  EXPECT_EQ(log->producers().find(1)->last_sequence(), 2);
-  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{1, 0}, {2, 2}, {3, 3}}));
+  EXPECT_FALSE(log->find_producer(2));
+  EXPECT_EQ(log->find_producer(1)->last_sequence(), 2);
+  EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{1, 0}, {2, 2}, {3, 3}}));
   ASSERT_TRUE(log->truncate_to(2));
-  EXPECT_EQ(log->producers().find(1)->last_sequence(), 1);
-  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{1, 0}}));
+  EXPECT_EQ(log->find_producer(1)->last_sequence(), 1);
+  EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{1, 0}}));
   ASSERT_TRUE(log->truncate_to(1));
   EXPECT_EQ(bases(), (std::vector<std::int64_t>{0}));
-  EXPECT_EQ(log->producers().find(1)->last_sequence(), 0);
+  EXPECT_EQ(log->find_producer(1)->last_sequence(), 0);
   EXPECT_EQ(append(*log, data_batch(1, 0, 1))->first_offset, 1);
   EXPECT_EQ(all_offsets(*log), range(0, 2));
   ASSERT_TRUE(log->truncate_to(100));
@@ -203,7 +204,7 @@ TEST_F(LogCut, RetentionBySizeDeletesNothingTwiceAfterAFullDisk) {
   fill(4);
   const std::int64_t half = log->size_bytes() / 2;
   harness.config->retention_bytes = half;
-  ASSERT_TRUE(log->delete_records_before(8) && log->inventory().store());
+  ASSERT_TRUE(log->delete_records_before(8) && log->store_inventory());
   files.fail_at(files.operations() + 1, ENOSPC);
   EXPECT_EQ(enforce_retention(*log).value(), 2u);
   EXPECT_FALSE(files.content("/data/topic-0/00000000000000000000.log"));
@@ -240,7 +241,7 @@ TEST_F(LogCut, OpenTransactionSurvivesTruncationAboveIt) {
   EXPECT_EQ(log->last_stable_offset(), 0);
   ASSERT_TRUE(log->truncate_to(0));
   EXPECT_EQ(log->last_stable_offset(), 0);
-  EXPECT_TRUE(log->producers().active().empty());
+  EXPECT_TRUE(log->active_producers().empty());
 }
 
 TEST_F(LogCut, TruncationKeepsEarlierTransactionsStable) {
@@ -297,7 +298,7 @@ TEST_F(LogCut, FailureDuringARenameReportsTheLogDirectory) {
   };
   set_log_level(LogLevel::kOff);
   std::thread reader([&] {
-    for (int i = 0; i < 1000; ++i) (void)log->folder().report_io_error({EIO, "read"});
+    for (int i = 0; i < 1000; ++i) (void)log->parts().folder.report_io_error({EIO, "read"});
   });
   for (int i = 0; i < 500; ++i) {
     EXPECT_TRUE(log->rename_directory("/data/a-directory-with-a-long-name-delete"));

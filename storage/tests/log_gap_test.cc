@@ -3,6 +3,7 @@
 
 #include "storage/damage/log_repair.h"
 #include "storage/log/inventory.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/log_timestamps.h"
 #include "storage/log/segment.h"
@@ -74,7 +75,7 @@ TEST_P(LogGaps, APowerLossBeforeTheFirstCheckpointLeavesNoHole) {
   for (int round = 0; round < 100; ++round) {
     const std::int64_t end = log->log_end_offset();
     copy({end, end + 1, end + 2});
-    ASSERT_TRUE(log->flusher().flush_if_due());
+    ASSERT_TRUE(log->parts().flusher.flush_if_due());
     copy({end + 3, end + 4, end + 5, end + 6});
     crash(CrashLoss::kJournaled);
     ASSERT_EQ(std::ssize(all_offsets(*log)), log->log_end_offset());
@@ -86,7 +87,7 @@ TEST_P(LogGaps, APowerLossAfterTheFirstRollOfASyncedLogLeavesNoHole) {
     harness.directory += "0";
     log = harness.open().value();
     copy({0});
-    ASSERT_TRUE(log->flusher().flush());
+    ASSERT_TRUE(log->flush());
     copy({1, 2, 3});
     crash(CrashLoss::kRandom, {.recovery_point_known = round % 2 == 0});
     ASSERT_EQ(std::ssize(all_offsets(*log)), log->log_end_offset()) << round;
@@ -99,8 +100,8 @@ TEST_P(LogGaps, APowerLossAfterAFullDiskLeavesNoHole) {
     log = harness.open().value();
     copy({0, 1, 2});
     files.set_capacity(0);
-    log->inventory().note_news();
-    ASSERT_TRUE(log->inventory().store());
+    log->parts().inventory.note_news();
+    ASSERT_TRUE(log->store_inventory());
     ASSERT_FALSE(files.content(inventory()));
     files.set_capacity(INT64_MAX);
     if (round % 2 == 0) copy({3, 4, 5, 6});
@@ -113,19 +114,19 @@ TEST_P(LogGaps, APowerLossAfterALaterInventoryUndoesNoDeletion) {
   for (std::int64_t base = 0; base < 200; base += 4) {
     copy({base, base + 1});
     log->set_high_watermark(base + 2);
-    ASSERT_TRUE(log->flusher().flush() && log->delete_records_before(base + 1) && log->inventory().store());
+    ASSERT_TRUE(log->flush() && log->delete_records_before(base + 1) && log->store_inventory());
     copy({base + 2, base + 3});
-    ASSERT_TRUE(log->flusher().flush() && log->inventory().store());
+    ASSERT_TRUE(log->flush() && log->store_inventory());
     crash(CrashLoss::kRandom);
     ASSERT_EQ(log->log_start_offset(), base + 1);
   }
 }
 
 TEST_P(LogGaps, ARecoveryPointInsideABatchDoesNotMakeItLookDamaged) {
-  ASSERT_TRUE(append(*log, make_batch({.count = 3})) && log->flusher().flush());
+  ASSERT_TRUE(append(*log, make_batch({.count = 3})) && log->flush());
   const LogOpenOptions checkpoint{.recovery_point = 2};
   crash(CrashLoss::kAllUnsynced, checkpoint);
-  ASSERT_TRUE(log->inventory().store());
+  ASSERT_TRUE(log->store_inventory());
   crash(CrashLoss::kNothing, checkpoint);
   EXPECT_EQ(all_offsets(*log), (Found{0, 1, 2}));
 }
@@ -133,7 +134,7 @@ TEST_P(LogGaps, ARecoveryPointInsideABatchDoesNotMakeItLookDamaged) {
 TEST_P(LogGaps, ADeletedSegmentDoesNotReturnAfterAPowerLoss) {
   copy({0, 1, 2, 3, 4});
   log->set_high_watermark(5);
-  ASSERT_TRUE(log->flusher().flush() && log->delete_records_before(4) && enforce_retention(*log));
+  ASSERT_TRUE(log->flush() && log->delete_records_before(4) && enforce_retention(*log));
   files.crash(CrashLoss::kAllUnsynced);
   EXPECT_FALSE(files.content(path(0)));
 }
@@ -156,7 +157,7 @@ TEST_P(LogGaps, ALostEndOfASegmentEndsTheLogAfterACheckpoint) {
   for (const bool is_torn : {false, true}) {
     ASSERT_TRUE(log->truncate_fully_and_start_at(0));
     copy({0, 1, 2});
-    ASSERT_TRUE(log->flusher().flush() && log->inventory().store());
+    ASSERT_TRUE(log->flush() && log->store_inventory());
     copy({3, 4, 5});
     lose_second_batch(2);
     if (is_torn) files.put(inventory(), as_bytes("1 70 12"));
@@ -175,7 +176,7 @@ TEST_P(LogGaps, ALostEndBeforeAGapOfTheLeaderEndsTheLog) {
 TEST_P(LogGaps, TheLeadersGapsLoseNoSyncedRecord) {
   const Found offsets{0, 5, 9, 12, 20, 21, 5'000'000'000, 5'000'000'001};
   copy(offsets);
-  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->flush());
   crash(CrashLoss::kAllUnsynced);
   EXPECT_EQ(all_offsets(*log), offsets);
 }
@@ -184,7 +185,7 @@ TEST_P(LogGaps, ATruncationIntoAGapLosesNoSyncedRecord) {
   copy({0, 5});
   ASSERT_TRUE(log->truncate_to(3));
   copy({3, 4});
-  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->flush());
   crash(CrashLoss::kAllUnsynced);
   EXPECT_EQ(all_offsets(*log), (Found{0, 3, 4}));
 }
@@ -195,7 +196,7 @@ TEST_P(LogGaps, TheGapsOfApacheKafkaOutlastFurtherCrashes) {
   ASSERT_TRUE(files.remove_file(inventory()));
   crash(CrashLoss::kNothing);
   copy({4, 5, 6});
-  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->flush());
   lose_second_batch(4);
   crash(CrashLoss::kAllUnsynced, {});
   EXPECT_EQ(all_offsets(*log), (Found{0, 2, 3, 4}));
@@ -217,24 +218,24 @@ TEST_P(LogGaps, SegmentsThatAreRemovedBeforeTheFirstInventoryAreMissed) {
 
 TEST_P(LogGaps, ASegmentIsMissedIfTheInventoryWasWrittenJustBeforeItsEnd) {
   copy({0, 1, 2, 3});
-  ASSERT_TRUE(log->flusher().flush());
-  ASSERT_TRUE(log->inventory().store());
+  ASSERT_TRUE(log->flush());
+  ASSERT_TRUE(log->store_inventory());
   copy({4});
   expect_missed_second_segment(3);
 }
 
 TEST_P(LogGaps, ASegmentIsMissedIfTheCheckpointIsNewerThanTheInventory) {
   copy({0, 1, 2, 3});
-  ASSERT_TRUE(log->flusher().flush());
-  ASSERT_TRUE(log->inventory().store());
+  ASSERT_TRUE(log->flush());
+  ASSERT_TRUE(log->store_inventory());
   copy({4});
   expect_missed_second_segment(4);
 }
 
 TEST_P(LogGaps, ASegmentIsMissedAfterAnEarlierRecovery) {
   copy({0, 1, 2, 3, 4, 5});
-  ASSERT_TRUE(log->flusher().flush());
-  ASSERT_TRUE(log->inventory().store());
+  ASSERT_TRUE(log->flush());
+  ASSERT_TRUE(log->store_inventory());
   crash(CrashLoss::kNothing, {.recovery_point = 0});
   expect_missed_second_segment(0);
 }
@@ -258,9 +259,9 @@ TEST_P(LogGaps, AKillWhileALogBeginsAgainLeavesNoDamage) {
 TEST_P(LogGaps, SegmentsBelowAStartThatOnlyTheCheckpointHadAreNotMissed) {
   copy({0, 1, 2, 3, 4});
   crash(CrashLoss::kNothing, {.log_start_offset = 2, .high_watermark = 5});
-  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->flush());
   ASSERT_EQ(enforce_retention(*log).value(), 1u);
-  ASSERT_TRUE(log->folder().sync_metadata());
+  ASSERT_TRUE(log->sync_metadata());
   crash(CrashLoss::kAllUnsynced);
   EXPECT_EQ(log->log_start_offset(), 2);
 }
@@ -311,7 +312,7 @@ TEST_P(LogGaps, ACleanerOffsetFromBeforeATruncationHidesNoHole) {
     harness.directory += "0";
     log = harness.open().value();
     copy({0, 1, 2, 3, 4, 5, 6, 7, 8});
-    ASSERT_TRUE(log->flusher().flush());
+    ASSERT_TRUE(log->flush());
     ASSERT_TRUE(log->truncate_to(1));
     if (round % 2 == 0) crash(CrashLoss::kNothing, {.cleaned_offset = 8});
     copy({1, 2, 3, 4, 5, 6});
@@ -325,7 +326,7 @@ TEST_P(LogGaps, ARecoveryPointFromBeforeATruncationHidesNoHole) {
     harness.directory += "0";
     log = harness.open().value();
     copy({0, 1, 2, 3, 4, 5, 6, 7, 8});
-    ASSERT_TRUE(log->flusher().flush());
+    ASSERT_TRUE(log->flush());
     ASSERT_TRUE(log->truncate_to(1));
     copy({1, 2, 3, 4, 5, 6});
     files.put(inventory(), as_bytes("1 70 12"));  // torn

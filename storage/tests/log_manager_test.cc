@@ -208,7 +208,7 @@ TEST_F(Manager, KeepsStartOffsetWhileRemovedSegmentsMayReappear) {
   ASSERT_TRUE(start());
   auto log = create(kA);
   for (int i = 0; i < 8; ++i) ASSERT_TRUE(append(*log, make_batch({.count = 2, .value_bytes = 60})));
-  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->flush());
   logs->checkpoint_recovery_points();
   const std::int64_t base = log->segments().at(2).base_offset;
   ASSERT_TRUE(log->delete_records_before(base));
@@ -224,7 +224,7 @@ TEST_F(Manager, UncleanStartLowersRecoveryPointsOfTruncatedLogs) {
   config.directories = {"/d1"};
   ASSERT_TRUE(start());
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(append(*create(kA), make_batch({})));
-  ASSERT_TRUE(logs->find(kA)->flusher().flush());
+  ASSERT_TRUE(logs->find(kA)->flush());
   logs->checkpoint_recovery_points();
   kill();
   // As with Apache Kafka's files, nothing else says that the last batch was synced. It is removed, so the log
@@ -566,7 +566,7 @@ TEST_F(Manager, CrashAtEveryOperationLeavesDirectoriesThatLoad) {
           for (const TopicPartition& partition : {kA, kB}) {
             auto log = manager.get_or_create(partition, Uuid::reserved(150), log_config);
             if (!log || !append(**log, make_batch({.count = 2, .value_bytes = 60}))) return;
-            if (round == 1 && !(*log)->flusher().flush()) return;
+            if (round == 1 && !(*log)->flush()) return;
             durable[partition] = (*log)->recovery_point();
           }
           manager.checkpoint_recovery_points();

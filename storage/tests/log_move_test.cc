@@ -5,6 +5,7 @@
 #include "common/logging.h"
 #include "storage/directories/log_manager.h"
 #include "storage/directories/log_move.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/segment.h"
 #include "storage/tests/support.h"
@@ -228,7 +229,7 @@ TEST_F(LogMove, OnAFolderOfVirtualBoxARecoveryRenamesDamagedSegments) {
     const auto segments = open_log()->cleaning_view().segments.size();
     const std::string path = open_log()->cleaning_view().segments[is_synced ? segments - 1 : 0]->path(".log");
     if (is_synced) {
-      ASSERT_TRUE(open_log()->flusher().flush());
+      ASSERT_TRUE(open_log()->flush());
       logs->checkpoint_recovery_points();
     }
     Buffer bytes = files.content(path).value();
@@ -274,7 +275,7 @@ TEST_F(LogMove, ADamagedOffsetStopsTheCopy) {
   const auto log = open_log();
   fill(*log, 20);
   const auto size = static_cast<std::int64_t>(make_batch({.count = 3, .value_bytes = 40}).size());
-  for (const SegmentPtr& segment : log->segment_list().copy()) {
+  for (const SegmentPtr& segment : log->parts().segments.copy()) {
     for (std::int64_t position = 0; position < segment->size(); position += size) {
       const std::int64_t right = segment->base_offset() + position / size * 3;
       for (const std::int64_t wrong : {right - 3, right + 16, right + 256}) {
@@ -301,7 +302,7 @@ TEST_F(LogMove, ADamagedOffsetStopsTheCopy) {
 TEST_F(LogMove, AnOldFormatStopsOnlyTheCopy) {
   const auto log = open_log();
   fill(*log, 20);
-  ASSERT_TRUE(log->segment_list().copy().front()->file().value()->write_at(0, old_message_set()));
+  ASSERT_TRUE(log->parts().segments.copy().front()->file().value()->write_at(0, old_message_set()));
   ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());
   const auto move = logs->move_of(kMoved);
   EXPECT_EQ(extend_copy(*move->log, *move->copy, kChunk).error().code, StorageErrorCode::kCorruptRecord);
@@ -342,9 +343,9 @@ TEST_F(LogMove, EndsWhenTheLogShallStay) {
   const auto log = open_log();
   fill(*log, 5);
   ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());
-  EXPECT_TRUE(log->folder().is_moving());
+  EXPECT_TRUE(log->is_moving());
   EXPECT_FALSE(logs->begin_move(kMoved, "/d1").value());
-  EXPECT_FALSE(log->folder().is_moving());
+  EXPECT_FALSE(log->is_moving());
   EXPECT_FALSE(logs->move_of(kMoved));
   EXPECT_EQ(logs->finish_move(kMoved).error().code, StorageErrorCode::kClosed);
   ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());
@@ -362,7 +363,7 @@ TEST_F(LogMove, CopyFollowsATruncation) {
     ASSERT_TRUE(append(*log, make_batch({.count = 3, .text = "another leader's"}), {}, 1));
   copy_all();
   EXPECT_EQ(all_bytes(*logs->move_of(kMoved)->copy), all_bytes(*log));
-  EXPECT_EQ(logs->move_of(kMoved)->copy->leader_epochs().entries(), log->leader_epochs().entries());
+  EXPECT_EQ(logs->move_of(kMoved)->copy->epochs(), log->epochs());
 }
 
 TEST_F(LogMove, KeepsALogStartInsideABatch) {
@@ -387,7 +388,7 @@ TEST_F(LogMove, GoesOnAfterARestart) {
   restart(CrashLoss::kNothing);
   EXPECT_EQ(logs->moving(), std::vector<TopicPartition>{kMoved});
   EXPECT_GT(logs->move_of(kMoved)->copy->log_end_offset(), 0);
-  EXPECT_TRUE(logs->move_of(kMoved)->log->folder().is_moving());
+  EXPECT_TRUE(logs->move_of(kMoved)->log->is_moving());
   copy_all();
   ASSERT_TRUE(logs->finish_move(kMoved));
   EXPECT_EQ(all_offsets(*open_log()).size(), 60u);
@@ -435,7 +436,7 @@ TEST_F(LogMove, CrashAtEveryOperationLosesNothing) {
       const auto ids = logs->log_dirs().online_ids();
       assigned = ids[0];
       fill(*open_log(), 12);
-      ASSERT_TRUE(open_log()->flusher().flush());
+      ASSERT_TRUE(open_log()->flush());
       logs->checkpoint_recovery_points();
       files.stop_at(files.operations() + stop);
       completed = [&] {
@@ -456,12 +457,12 @@ TEST_F(LogMove, CrashAtEveryOperationLosesNothing) {
 TEST_F(LogMove, ALogThatHasLeftAFullDiskLacksNoSpace) {
   const auto log = open_log();
   fill(*log, 2);
-  log->folder().set_lacks_space(true);
+  log->parts().folder.set_lacks_space(true);
   ASSERT_TRUE(logs->begin_move(kMoved, "/d2").value());
   copy_all();
   ASSERT_TRUE(logs->finish_move(kMoved));
   logs->log_dirs().check_space();
-  EXPECT_FALSE(log->folder().lacks_space());
+  EXPECT_FALSE(log->lacks_space());
 }
 
 TEST_F(LogMove, ACopyThatWasMadeWhileTheOtherWasOfflineIsLoaded) {

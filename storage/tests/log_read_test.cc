@@ -290,7 +290,7 @@ TEST_F(LogRead, ReadersAndWriterRunConcurrently) {
   threads.emplace_back(reader);
   threads.emplace_back([&] {
     while (disk->recovery_point() < kAppends * 2 && !wrong)
-      if (!disk->flusher().flush()) wrong = true;
+      if (!disk->flush()) wrong = true;
   });
   const Buffer batch = make_batch({.count = 2});
   for (std::int64_t i = 0; i < kAppends && !wrong; ++i)

@@ -1,4 +1,5 @@
 // Duplicates are recognized after a restart as before it.
+#include "storage/log/log_parts.h"
 #include "storage/tests/support.h"
 
 namespace barnabas::storage {
@@ -83,7 +84,7 @@ TEST_F(LogRecall, OpensNoFileOfAClosedLog) {
   fill(3);
   const auto log = harness.open({.clean = true}).value();
   ASSERT_TRUE(log->close());
-  EXPECT_TRUE(log->producers().recall(log->segment_list().copy()));
+  EXPECT_TRUE(log->parts().producers.recall(log->parts().segments.copy()));
   EXPECT_EQ(log->environment().descriptors.open_count(), 0u);
 }
 

@@ -3,6 +3,7 @@
 
 #include "common/logging.h"
 #include "storage/log/inventory.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/log_timestamps.h"
 #include "storage/log/segment.h"
 #include "storage/tests/support.h"
@@ -81,8 +82,8 @@ TEST_F(LogRecovery, CleanCloseLeavesWhatKafkaExpects) {
   ASSERT_TRUE(open(kClean));
   EXPECT_EQ(log->log_end_offset(), 13);
   EXPECT_EQ(log->recovery_point(), 13);
-  EXPECT_EQ(log->producers().find(1)->last_sequence(), 12);
-  EXPECT_EQ(log->leader_epochs().latest(), 0);
+  EXPECT_EQ(log->find_producer(1)->last_sequence(), 12);
+  EXPECT_EQ(log->latest_epoch(), 0);
   EXPECT_EQ(bases(), (std::vector<std::int64_t>{0, 4, 8, 12}));
   const auto again = append(*log, data_batch(1, 0, 12));
   ASSERT_TRUE(again);
@@ -116,8 +117,8 @@ TEST_F(LogRecovery, KilledLogKeepsEverythingWritten) {
   ASSERT_TRUE(open());
   EXPECT_EQ(all_bytes(*log), before);
   EXPECT_EQ(log->recovery_point(), 0);
-  EXPECT_EQ(log->producers().find(1)->batches().size(), 5u);
-  EXPECT_EQ(log->leader_epochs().latest(), 0);
+  EXPECT_EQ(log->find_producer(1)->batches().size(), 5u);
+  EXPECT_EQ(log->latest_epoch(), 0);
   EXPECT_EQ(append(*log, data_batch(1, 0, 13))->first_offset, 13);
 }
 
@@ -128,7 +129,7 @@ TEST_F(LogRecovery, SyncsSegmentOfEarlierRunBeforeItCountsAsDurable) {
   ASSERT_TRUE(open(kClean));
   ASSERT_TRUE(append(*log, data_batch(1, 0, 2, 2)));
   ASSERT_TRUE(log->roll());
-  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->flush());
   EXPECT_EQ(log->recovery_point(), 4);
   kill(CrashLoss::kAllUnsynced);
   ASSERT_TRUE(open({.recovery_point = 4}));
@@ -141,20 +142,20 @@ TEST_F(LogRecovery, RecoveryStartsAtSegmentWithUnsyncedIndexes) {
   coordinator.origin = AppendOrigin::kCoordinator;
   ASSERT_TRUE(append(*log, data_batch(7, 0, 0, 1, true)));
   ASSERT_TRUE(append(*log, marker_batch(7, 0, false), coordinator));
-  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->flush());
   EXPECT_EQ(log->recovery_point(), 2);
-  EXPECT_EQ(log->flusher().recovery_start(), 1);
+  EXPECT_EQ(log->parts().flusher.recovery_start(), 1);
   ASSERT_TRUE(log->roll());
-  EXPECT_EQ(log->flusher().recovery_start(), 0);
-  const std::int64_t start = log->flusher().recovery_start();
+  EXPECT_EQ(log->parts().flusher.recovery_start(), 0);
+  const std::int64_t start = log->parts().flusher.recovery_start();
   kill(CrashLoss::kAllUnsynced);
   ASSERT_TRUE(open({.recovery_point = start}));
   const auto read = log->read(0, 1000, true, ReadBound::kLastStable);
   ASSERT_TRUE(read);
   EXPECT_EQ(read->aborted, (std::vector<AbortedTransaction>{{7, 0}}));
   ASSERT_TRUE(log->roll());
-  ASSERT_TRUE(log->flusher().flush());
-  EXPECT_EQ(log->flusher().recovery_start(), 2);
+  ASSERT_TRUE(log->flush());
+  EXPECT_EQ(log->parts().flusher.recovery_start(), 2);
 }
 
 TEST(LoweredLogStart, SurvivesAPowerLossBeforeTheNextCheckpoint) {
@@ -165,8 +166,8 @@ TEST(LoweredLogStart, SurvivesAPowerLossBeforeTheNextCheckpoint) {
     ASSERT_TRUE(log->truncate_fully_and_start_at(100));
     ASSERT_TRUE(log->truncate_fully_and_start_at(0));
     ASSERT_TRUE(append(*log, data_batch(1, 0, 0, 2)));
-    ASSERT_TRUE(log->flusher().flush());
-    ASSERT_TRUE(log->inventory().store());
+    ASSERT_TRUE(log->flush());
+    ASSERT_TRUE(log->store_inventory());
     log.reset();
     files.crash(CrashLoss::kRandom);
     log = harness.open({.log_start_offset = 100}).value();
@@ -212,21 +213,21 @@ TEST_F(LogRecovery, TruncatesAtFirstBadBatchAndDeletesLaterSegments) {
   EXPECT_EQ(bases(), (std::vector<std::int64_t>{0, 4}));
   EXPECT_FALSE(files.content(path(8, ".log")));
   EXPECT_FALSE(files.content(path(8, ".snapshot")));
-  EXPECT_EQ(log->producers().find(1)->last_sequence(), 5);
+  EXPECT_EQ(log->find_producer(1)->last_sequence(), 5);
   EXPECT_EQ(append(*log, data_batch(1, 0, 6))->first_offset, 6);
   EXPECT_EQ(all_offsets(*log).size(), 7u);
 }
 
 TEST_F(LogRecovery, SegmentsBelowTheRecoveryPointAreNotRead) {
   fill();
-  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->flush());
   const std::int64_t point = log->recovery_point();
   EXPECT_EQ(point, 13);
   kill(CrashLoss::kAllUnsynced);
   files.fail_reads_of(offset_name(4) + ".log");
   ASSERT_TRUE(open({.recovery_point = point}));
   EXPECT_EQ(log->log_end_offset(), 13);
-  EXPECT_EQ(log->producers().find(1)->last_sequence(), 12);
+  EXPECT_EQ(log->find_producer(1)->last_sequence(), 12);
 }
 
 TEST_F(LogRecovery, MissingIndexIsRebuiltEvenAfterACleanStop) {
@@ -357,7 +358,7 @@ TEST_F(LogRecovery, ReplacesCorruptSnapshotWithOlderOneAndReplay) {
   damage(path(13, ".snapshot"), 20);
   damage(path(12, ".snapshot"), 20);
   ASSERT_TRUE(open(kClean));
-  EXPECT_EQ(log->producers().find(1)->last_sequence(), 12);
+  EXPECT_EQ(log->find_producer(1)->last_sequence(), 12);
   EXPECT_FALSE(files.content(path(13, ".snapshot")));
 }
 
@@ -369,7 +370,7 @@ TEST_F(LogRecovery, RebuildsLostEpochsFromBatches) {
   kill();
   files.put(std::string(kDir) + "leader-epoch-checkpoint", as_bytes("0\n7\nbroken"));
   ASSERT_TRUE(open(kClean));
-  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{2, 0}, {5, 1}}));
+  EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{2, 0}, {5, 1}}));
 }
 
 TEST_F(LogRecovery, EpochsBeyondTheEndAndBelowTheStartAreDropped) {
@@ -377,7 +378,7 @@ TEST_F(LogRecovery, EpochsBeyondTheEndAndBelowTheStartAreDropped) {
   hand_over();
   files.put(std::string(kDir) + "leader-epoch-checkpoint", as_bytes("0\n4\n0 0\n1 3\n4 10\n9 13\n"));
   ASSERT_TRUE(open({.clean = true, .log_start_offset = 5}));
-  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{1, 5}, {4, 10}}));
+  EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{1, 5}, {4, 10}}));
   EXPECT_EQ(log->log_start_offset(), 5);
 }
 
@@ -387,7 +388,7 @@ TEST_F(LogRecovery, EmptiesLogThatEndsBelowItsStartOffset) {
   ASSERT_TRUE(open({.log_start_offset = 100}));
   EXPECT_EQ(log->log_start_offset(), 100);
   EXPECT_EQ(log->log_end_offset(), 100);
-  EXPECT_TRUE(log->producers().active().empty());
+  EXPECT_TRUE(log->active_producers().empty());
   EXPECT_EQ(append(*log, make_batch({}))->first_offset, 100);
   EXPECT_EQ(bases(), (std::vector<std::int64_t>{100}));
 }
@@ -566,8 +567,7 @@ class LogRecoveryThreads : public LogRecovery {
       if (path.starts_with(kDir)) (void)files.remove_file(path);
     for (const auto& [path, content] : directory) files.put(path, content);
     EXPECT_TRUE(open({.recovery_threads = threads, .recovery_notes_bytes = notes_bytes}));
-    Recovered recovered{
-        all_bytes(*log), log->segments(), log->leader_epochs().entries(), log->producers().active(), {}};
+    Recovered recovered{all_bytes(*log), log->segments(), log->epochs(), log->active_producers(), {}};
     EXPECT_TRUE(log->close());
     for (const std::string& path : files.paths())
       if (path.starts_with(kDir)) recovered.files[path] = *files.content(path);

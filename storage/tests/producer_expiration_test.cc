@@ -1,4 +1,5 @@
 // producer.id.expiration.ms in a log.
+#include "storage/log/log_parts.h"
 #include "storage/log/log_timestamps.h"
 #include "storage/tests/support.h"
 
@@ -20,10 +21,10 @@ class ProducerExpiration : public ::testing::Test {
 TEST_F(ProducerExpiration, ChangeAppliesAtNextCheck) {
   ASSERT_TRUE(append(*log, data_batch(1, 0, 0)));
   harness.environment.producer_expiration_ms = age_ms() + 1;
-  EXPECT_EQ(log->producers().expire(), 0u);
+  EXPECT_EQ(log->parts().producers.expire(), 0u);
   harness.environment.producer_expiration_ms = age_ms();
-  EXPECT_EQ(log->producers().expire(), 1u);
-  EXPECT_FALSE(log->producers().find(1));
+  EXPECT_EQ(log->parts().producers.expire(), 1u);
+  EXPECT_FALSE(log->find_producer(1));
   // The producer is unknown, so it may continue with any sequence.
   EXPECT_TRUE(append(*log, data_batch(1, 0, 1)));
 }
@@ -31,26 +32,26 @@ TEST_F(ProducerExpiration, ChangeAppliesAtNextCheck) {
 TEST_F(ProducerExpiration, AnOpenTransactionKeepsItsProducer) {
   ASSERT_TRUE(append(*log, data_batch(1, 0, 0, 1, true)));
   harness.environment.producer_expiration_ms = age_ms();
-  EXPECT_EQ(log->producers().expire(), 0u);
+  EXPECT_EQ(log->parts().producers.expire(), 0u);
   AppendOptions coordinator;
   coordinator.origin = AppendOrigin::kCoordinator;
   ASSERT_TRUE(append(*log, marker_batch(1, 0, true), coordinator));
-  EXPECT_EQ(log->producers().expire(), 1u);
+  EXPECT_EQ(log->parts().producers.expire(), 1u);
 }
 
 TEST_F(ProducerExpiration, ExpiresVerifications) {
   const VerificationRequest request{.producer_id = 1, .producer_epoch = 0, .sequence = 0};
-  const VerificationGuard guard = log->producers().begin_verification(request);
+  const VerificationGuard guard = log->begin_verification(request);
   harness.environment.producer_expiration_ms = 1'000;
   harness.clock.advance_ms(999);
-  log->producers().expire();
-  EXPECT_EQ(log->producers().begin_verification(request), guard);
+  log->parts().producers.expire();
+  EXPECT_EQ(log->begin_verification(request), guard);
   harness.clock.advance_ms(1);
-  log->producers().expire();
-  EXPECT_EQ(log->producers().begin_verification(request), guard) << "Its last use counts";
+  log->parts().producers.expire();
+  EXPECT_EQ(log->begin_verification(request), guard) << "Its last use counts";
   harness.clock.advance_ms(1'000);
-  log->producers().expire();
-  EXPECT_NE(log->producers().begin_verification(request), guard);
+  log->parts().producers.expire();
+  EXPECT_NE(log->begin_verification(request), guard);
 }
 
 TEST_F(ProducerExpiration, OnlyAnOldLogOrAnExpiryCanHaveForgottenAProducer) {
@@ -58,7 +59,7 @@ TEST_F(ProducerExpiration, OnlyAnOldLogOrAnExpiryCanHaveForgottenAProducer) {
   ASSERT_TRUE(append(*log, data_batch(1, 0, 0)));
   harness.environment.producer_expiration_ms = age_ms();
   EXPECT_TRUE(may_have_expired(*log, 2));
-  log->producers().expire();
+  log->parts().producers.expire();
   harness.environment.producer_expiration_ms = age_ms() + 1;
   EXPECT_TRUE(may_have_expired(*log, 1));
   EXPECT_FALSE(may_have_expired(*log, 2));

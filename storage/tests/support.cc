@@ -11,7 +11,7 @@
 
 #include "common/assert.h"
 #include "records/record.h"
-#include "storage/recovery/log_loader.h"
+#include "storage/recovery/open_log.h"
 
 namespace barnabas::storage {
 namespace {

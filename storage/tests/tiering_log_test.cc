@@ -4,6 +4,7 @@
 #include "storage/damage/log_repair.h"
 #include "storage/directories/log_move.h"
 #include "storage/log/inventory.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/log_timestamps.h"
 #include "storage/log/segment.h"
 #include "storage/remote/restoration.h"
@@ -244,7 +245,7 @@ TEST_F(Tiering, NewFollowerLearnsOpenTransactionsAlsoWithoutSnapshotsAndAfterACr
       ASSERT_EQ(follower.log->log_end_offset(), prefix.end) << step;
       ASSERT_TRUE(append_copies(*follower.log, split_all(rest)));
       follower.log->set_high_watermark(INT64_MAX);
-      ASSERT_EQ(follower.log->leader_epochs().entries(), leader.log->leader_epochs().entries()) << step;
+      ASSERT_EQ(follower.log->epochs(), leader.log->epochs()) << step;
       ASSERT_EQ(aborted_at(*follower.log, 0), long_abort) << step;
     }
 }
@@ -255,7 +256,7 @@ TEST_F(Tiering, CrashDuringLocalRetentionKeepsTheLogStartEvenWithOldSettings) {
     TieredReplica replica(own, 1000, step);
     replica.write(15, 1);
     replica.write(15, 3);
-    ASSERT_TRUE(replica.log->flusher().flush());
+    ASSERT_TRUE(replica.log->flush());
     const Buffer written = replica.consumed();
     Uploader uploader = own.uploader();
     ASSERT_TRUE(replica.lead(uploader));
@@ -266,7 +267,7 @@ TEST_F(Tiering, CrashDuringLocalRetentionKeepsTheLogStartEvenWithOldSettings) {
     replica.open();
     ASSERT_FALSE(replica.log->damage()) << step;
     ASSERT_EQ(replica.consumed(), written) << step;
-    ASSERT_EQ(replica.log->leader_epochs().epoch_of(0), 1) << step;
+    ASSERT_EQ(replica.log->epoch_of(0), 1) << step;
   }
 }
 
@@ -276,8 +277,8 @@ TEST_F(Tiering, PowerLossGivesNoRemotePartToALogThatBeginsAtItsFirstSegment) {
     TieredReplica replica(own, 1000, seed);
     ASSERT_TRUE(replica.log->truncate_fully_and_start_at(40));
     replica.write(15);
-    ASSERT_TRUE(replica.log->flusher().flush());
-    ASSERT_TRUE(replica.log->inventory().store());
+    ASSERT_TRUE(replica.log->flush());
+    ASSERT_TRUE(replica.log->store_inventory());
     replica.files.crash(CrashLoss::kRandom);
     replica.open();
     ASSERT_EQ(replica.log->log_start_offset(), 40) << seed;
@@ -292,8 +293,8 @@ TEST_F(Tiering, PowerLossKeepsTheRemotePartEvenWithOldSettings) {
     replica.write(30);
     replica.tier();
     replica.write(30);
-    ASSERT_TRUE(replica.log->flusher().flush());
-    ASSERT_TRUE(replica.log->inventory().store());
+    ASSERT_TRUE(replica.log->flush());
+    ASSERT_TRUE(replica.log->store_inventory());
     replica.files.crash(CrashLoss::kRandom);
     replica.config.is_tiered = false;
     replica.open();
@@ -347,7 +348,7 @@ TEST_F(Tiering, CopyTakesThePlaceOfADamagedSegment) {
   ASSERT_TRUE(leader.log->cleaning_view().segments[1]->file().value()->write_at(200, as_bytes("?")));
   ASSERT_TRUE(check_records(*leader.log, 24, 1000));
   ASSERT_TRUE(LogRepair(*leader.log).leave_to_copies());
-  EXPECT_EQ(leader.log->segment_list().first_base_offset(), 48);
+  EXPECT_EQ(leader.log->parts().segments.first_base_offset(), 48);
   EXPECT_EQ(leader.consumed(), written);
 }
 

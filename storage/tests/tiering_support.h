@@ -7,6 +7,7 @@
 #include <map>
 
 #include "storage/log/log_retention.h"
+#include "storage/log/log_tiering.h"
 #include "storage/remote/read_cache.h"
 #include "storage/remote/tiering_rules.h"
 #include "storage/remote/uploader.h"

@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "protocol/error_code.h"
+#include "storage/log/log_tiering.h"
 #include "storage/log/remote_tier.h"
 
 namespace barnabas::broker {

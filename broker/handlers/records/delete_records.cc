@@ -46,7 +46,7 @@ ErrorCode delete_records(const Deleted& wanted) {
   storage::Log& log = wanted.partition->log();
   if (const auto start = log.delete_records_before(wanted.offset); !start)
     return error_code_of(start.error().code);
-  const auto stored = log.inventory().store();
+  const auto stored = log.store_inventory();
   return stored ? ErrorCode::kNone : error_code_of(stored.error().code);
 }
 

@@ -10,6 +10,7 @@
 #include "broker/error_mapping.h"
 #include "common/mutex.h"
 #include "storage/files/cached_reads.h"
+#include "storage/log/log_tiering.h"
 #include "storage/log/log_timestamps.h"
 #include "storage/log/remote_tier.h"
 #include "storage/log/segment.h"
@@ -71,7 +72,7 @@ std::int64_t bound_of(const storage::Log& log, Reader reader) {
 // transaction holds it below the leader's first offset.
 bool is_known(const Partition& partition) {
   const storage::Log& log = partition.log();
-  const auto epochs = log.leader_epochs().entries();
+  const auto epochs = log.epochs();
   return epochs.empty() || epochs.back().epoch != partition.leader_epoch() ||
          log.high_watermark() >= epochs.back().start_offset || partition.watermark().has_come_to_rest();
 }
@@ -86,7 +87,7 @@ Found look_up(const Partition& partition, std::int64_t timestamp, Reader reader,
   const std::int64_t start = log.log_start_offset();
   const std::int64_t copied_end = log.tiering().copied_end();
   const auto at = [&log](std::int64_t offset) {
-    return storage::TimestampOffset{-1, offset, log.leader_epochs().epoch_of(offset).value_or(-1)};
+    return storage::TimestampOffset{-1, offset, log.epoch_of(offset).value_or(-1)};
   };
   switch (timestamp) {
     case kLatest:

@@ -29,7 +29,7 @@ void handle_offset_for_leader_epoch(const dispatch::RequestContext& context,
           partition ? (*partition)->check_leader(wanted.current_leader_epoch) : partition.error();
       end.error_code = static_cast<std::int16_t>(error);
       if (error != ErrorCode::kNone) continue;
-      const auto found = (*partition)->log().leader_epochs().end_offset_for(wanted.leader_epoch);
+      const auto found = (*partition)->log().end_of_epoch(wanted.leader_epoch);
       end.leader_epoch = found.epoch;
       end.end_offset = found.end_offset;
     }

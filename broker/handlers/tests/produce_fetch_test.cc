@@ -103,7 +103,7 @@ TEST_F(ProduceAndFetch, AFetchThatWouldWaitForTheDiskContinuesOnThePool) {
   const std::string value(20'000, 'v');
   for (int count = 0; count < 3; ++count) ASSERT_EQ(produce(batch_of({value})).error_code, 0);
   storage::Log& log = (*world.partitions->find("orders", 0))->log();
-  ASSERT_TRUE(log.flusher().flush());
+  ASSERT_TRUE(log.flush());
   const int file = ::open((log.directory() + "/00000000000000000000.log").c_str(), O_RDONLY | O_CLOEXEC);
   ASSERT_GE(file, 0);
   int misses = 0, deferred = 0;

@@ -26,7 +26,7 @@ ErrorCode describe(const PartitionManager& partitions, const std::string& topic,
   if (!partition) return partition.error();
   // Followers respond, too, so that tools can compare replicas (KIP-664).
   if (const ErrorCode error = (*partition)->check_replica(-1); error != ErrorCode::kNone) return error;
-  for (const storage::ActiveProducer& known : (*partition)->log().producers().active()) {
+  for (const storage::ActiveProducer& known : (*partition)->log().active_producers()) {
     auto& producer = response.active_producers.emplace_back();
     producer.producer_id = known.producer_id;
     producer.producer_epoch = known.producer_epoch;

@@ -48,7 +48,7 @@ bool is_known(const Marker& marker, const std::vector<TopicPartition>& names,
               const PartitionManager& partitions) {
   return std::any_of(names.begin(), names.end(), [&](const TopicPartition& name) {
     const auto found = partitions.find(name.topic, name.partition);
-    const auto producer = found ? (*found)->log().producers().find(marker.producer_id) : std::nullopt;
+    const auto producer = found ? (*found)->log().find_producer(marker.producer_id) : std::nullopt;
     return producer && producer->coordinator_epoch >= marker.coordinator_epoch;
   });
 }

@@ -246,7 +246,7 @@ TEST_F(PartitionReplicas, AFormerLeaderDropsWhatTheNewOneDoesNotHave) {
   EXPECT_EQ(partition->position().offset, 40);
   // Leading again, it knows where its epoch begins.
   led_by(1, {1, 2, 3});
-  EXPECT_EQ(partition->log().leader_epochs().entries().back(), (storage::EpochEntry{leader_epoch, 40}));
+  EXPECT_EQ(partition->log().epochs().back(), (storage::EpochEntry{leader_epoch, 40}));
   EXPECT_FALSE(partition->following());
 }
 

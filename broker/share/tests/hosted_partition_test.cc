@@ -99,7 +99,7 @@ TEST_F(HostedPartitions, OldRecordsAreFirstReadOnThePool) {
   constexpr int kRounds = 20;
   produce(kRounds);
   storage::Log& log = (*world.partitions->find("orders", 0))->log();
-  ASSERT_TRUE(log.flusher().flush());
+  ASSERT_TRUE(log.flush());
   const int file = ::open((log.directory() + "/00000000000000000000.log").c_str(), O_RDONLY | O_CLOEXEC);
   ASSERT_GE(file, 0);
   const auto drop_pages = [file] { std::ignore = ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED); };

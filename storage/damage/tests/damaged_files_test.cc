@@ -12,6 +12,7 @@
 #include "storage/damage/tests/damaged_log.h"
 #include "storage/directories/log_move.h"
 #include "storage/log/inventory.h"
+#include "storage/log/log_tiering.h"
 #include "storage/log/segment.h"
 #include "storage/tests/support.h"
 

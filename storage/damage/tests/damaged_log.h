@@ -72,9 +72,9 @@ struct DamagedLog {
     end(2, false, 8);
     committed = committed_offsets(*log);
     end_offset = log->log_end_offset();
-    epochs = log->leader_epochs().entries();
-    EXPECT_TRUE(how == Stop::kClean ? log->close() : log->flusher().flush());
-    EXPECT_TRUE(log->inventory().store());
+    epochs = log->epochs();
+    EXPECT_TRUE(how == Stop::kClean ? log->close() : log->flush());
+    EXPECT_TRUE(log->store_inventory());
     log.reset();
     files.crash(CrashLoss::kNothing);
   }
@@ -100,7 +100,7 @@ struct DamagedLog {
     EXPECT_TRUE(append(*log, marker, {.origin = AppendOrigin::kCoordinator}, round / 3));
   }
   void remember_old() {
-    EXPECT_TRUE(log->flusher().flush() && log->inventory().store());
+    EXPECT_TRUE(log->flush() && log->store_inventory());
     for (const std::string& path : files.paths()) old[path] = *files.content(path);
   }
 
@@ -161,7 +161,7 @@ struct DamagedLog {
     ASSERT_EQ(LogRepair(*log).give_up(), true);
     expect_records(hit);
     expect_timestamps(hit);
-    EXPECT_EQ(log->leader_epochs().entries(), epochs);
+    EXPECT_EQ(log->epochs(), epochs);
     // A reader that has only the batches, such as a follower, comes to the same result.
     ASSERT_TRUE(log->close());
     log.reset();

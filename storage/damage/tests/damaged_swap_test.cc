@@ -25,7 +25,7 @@ struct SwappingMachine {
       if (i % 3 == 2) EXPECT_TRUE(log->roll());
     }
     EXPECT_TRUE(append(*log, keyed("active", "v")));
-    EXPECT_TRUE(log->flusher().flush() && log->inventory().store() && files.sync_all("/"));
+    EXPECT_TRUE(log->flush() && log->store_inventory() && files.sync_all("/"));
     harness.config->segment_bytes = 10 * static_cast<std::int32_t>(batch_bytes);
     values = last_values(*log);
   }

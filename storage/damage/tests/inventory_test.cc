@@ -82,7 +82,7 @@ TEST_F(InventoriedLog, NoFillerSpansTwoEpochs) {
 
 TEST_F(InventoriedLog, DeletedRecordsStayDeleted) {
   for (int i = 0; i < 4; ++i) add(0);
-  ASSERT_TRUE(log->flusher().flush() && log->delete_records_before(3) && log->inventory().store());
+  ASSERT_TRUE(log->flush() && log->delete_records_before(3) && log->store_inventory());
   crash(CrashLoss::kAllUnsynced);
   EXPECT_EQ(log->log_start_offset(), 3);
 }
@@ -113,7 +113,7 @@ TEST_F(InventoriedLog, WrongEpochsInTheirFileDamageNoBatch) {
 TEST_F(InventoriedLog, EpochsThatGoBackLoseNoRecordInARecovery) {
   for (const std::int32_t epoch : {0, 4, 6, 2, 2}) add(epoch);
   crash(CrashLoss::kNothing);
-  EXPECT_EQ(log->leader_epochs().latest(), 2);
+  EXPECT_EQ(log->latest_epoch(), 2);
   EXPECT_EQ(log->log_end_offset(), 5);
 }
 
@@ -163,17 +163,17 @@ TEST_F(InventoriedLog, GivingUpDamageDoesNotFillTheDisk) {
 
 TEST_F(InventoriedLog, EpochsThatWereCutDoNotReturnAfterAKill) {
   for (const std::int32_t epoch : {0, 0, 2, 2}) add(epoch);
-  ASSERT_TRUE(log->flusher().flush() && log->inventory().store() && log->truncate_to(2));
+  ASSERT_TRUE(log->flush() && log->store_inventory() && log->truncate_to(2));
   for (const std::int32_t epoch : {0, 1, 1}) add(epoch);
   crash(CrashLoss::kNothing, {.recovery_point = 3});
-  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{0, 0}, {1, 3}}));
+  EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{0, 0}, {1, 3}}));
   EXPECT_FALSE(log->damage());
 }
 
 TEST_F(InventoriedLog, ATruncationInsideABatchIsNoDamage) {
   add(0, 3);
   add(0, 3);
-  ASSERT_TRUE(log->flusher().flush() && log->inventory().store() && log->truncate_to(4) && log->close());
+  ASSERT_TRUE(log->flush() && log->store_inventory() && log->truncate_to(4) && log->close());
   crash(CrashLoss::kAllUnsynced, {.clean = true, .recovery_point = 4});
   EXPECT_EQ(log->log_end_offset(), 4);
   EXPECT_FALSE(log->damage());
@@ -186,7 +186,7 @@ TEST_F(InventoriedLog, UnsyncedRecordsEndBeforeAWrongOffsetOrEpoch) {
     change(2, position, 1);
     crash(CrashLoss::kNothing);
     EXPECT_EQ(log->log_end_offset(), 2) << position;
-    EXPECT_EQ(log->leader_epochs().latest(), 1) << position;
+    EXPECT_EQ(log->latest_epoch(), 1) << position;
     EXPECT_TRUE(files.content(harness.directory + "/" + offset_name(2) + ".damaged"));
     ASSERT_TRUE(log->truncate_to(0));
   }
@@ -197,7 +197,7 @@ TEST_F(InventoriedLog, AFollowerTakesABatchThatBeginsBeforeItsEnd) {
   add(0, 3);
   copy(leader_batch({.count = 6}, 2, 1));
   EXPECT_EQ(all_offsets(*log).size(), 8u);
-  EXPECT_EQ(log->leader_epochs().entries(), (std::vector<EpochEntry>{{0, 0}, {1, 2}}));
+  EXPECT_EQ(log->epochs(), (std::vector<EpochEntry>{{0, 0}, {1, 2}}));
 }
 
 TEST_F(InventoriedLog, AFollowerKeepsRecordsThatItsLeaderHasLost) {
@@ -254,7 +254,7 @@ TEST_F(InventoriedLog, ASingleBatchBeforeEpochsGoBackSurvivesARecovery) {
 TEST_F(InventoriedLog, AStartWithoutSpaceCostsNoIntactRecord) {
   for (const bool has_inventory : {true, false}) {
     for (int i = 0; i < 6; ++i) add(0);
-    ASSERT_TRUE(log->flusher().flush() && log->inventory().store());
+    ASSERT_TRUE(log->flush() && log->store_inventory());
     change(2, 70, 0xff);
     log.reset();
     if (!has_inventory) ASSERT_TRUE(files.remove_file(join_path(harness.directory, kInventoryName)));

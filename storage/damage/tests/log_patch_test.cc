@@ -73,8 +73,7 @@ class LogPatchTest : public ::testing::TestWithParam<DamagedLog::Stop> {
       ASSERT_EQ(all_bytes(*world.log), intact);
       ASSERT_EQ(committed_offsets(*world.log), world.committed);
       for (const std::int64_t producer : {1, 2})
-        ASSERT_EQ(world.log->producers().find(producer).value().last_sequence(),
-                  world.sequences[producer] - 1);
+        ASSERT_EQ(world.log->find_producer(producer).value().last_sequence(), world.sequences[producer] - 1);
       world.expect_timestamps({});
       restart(world, CrashLoss::kAllUnsynced);
     }

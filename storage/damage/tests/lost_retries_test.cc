@@ -6,6 +6,7 @@
 #include "storage/damage/intact_batches.h"
 #include "storage/damage/log_patch.h"
 #include "storage/damage/log_repair.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/log_retention.h"
 #include "storage/log/segment.h"
 #include "storage/tests/support.h"
@@ -21,8 +22,8 @@ struct Replica {
     for (std::int32_t sequence = 0; sequence < 4; ++sequence)
       EXPECT_TRUE(append(*log, data_batch(7, 0, sequence)) && log->roll());
     EXPECT_TRUE(append(*log, make_batch({})));
-    EXPECT_TRUE(stops_cleanly ? log->close() : log->flusher().flush());
-    EXPECT_TRUE(log->inventory().store());
+    EXPECT_TRUE(stops_cleanly ? log->close() : log->flush());
+    EXPECT_TRUE(log->store_inventory());
     log.reset();
     files.crash(CrashLoss::kNothing);
     options = {.clean = stops_cleanly, .recovery_point = stops_cleanly ? 5 : 0};
@@ -98,9 +99,9 @@ TEST_F(LostRetries, AProducerGoesOnAfterALostBatch) {
 TEST_F(LostRetries, ALostBatchIsNotStoredAfterItsSuccessor) {
   stopped.start_without({});
   ASSERT_EQ(stopped.send(2), "known at 2");
-  const auto file = stopped.log->segment_list().copy()[2]->file().value();
+  const auto file = stopped.log->parts().segments.copy()[2]->file().value();
   ASSERT_TRUE(file->write_at(0, ByteView(Buffer(70))));
-  stopped.log->health().note_damage({2, 3, "zeros"});
+  stopped.log->note_damage({2, 3, "zeros"});
   ASSERT_EQ(LogRepair(*stopped.log).give_up(), true);
   EXPECT_EQ(stopped.send(2), "out of order");
   EXPECT_EQ(stopped.send(3), "known at 3");
@@ -122,14 +123,14 @@ TEST_F(LostRetries, AnIntactBatchBetweenDamagedOnesIsAcknowledged) {
 
 TEST_F(LostRetries, KnownDamageDoesNotHideThatOfAnotherSegment) {
   stopped.start_without({1});
-  ASSERT_TRUE(stopped.log->segment_list().copy()[3]->file().value()->write_at(0, ByteView(Buffer(20))));
+  ASSERT_TRUE(stopped.log->parts().segments.copy()[3]->file().value()->write_at(0, ByteView(Buffer(20))));
   EXPECT_EQ(stopped.send(3), "later");
 }
 
 TEST_F(LostRetries, ABatchOfTheActiveSegmentWithAnotherOffsetIsNotAcknowledged) {
   stopped.harness.config->cleanup_compact = true;
   stopped.start_without({});
-  const auto segment = stopped.log->segment_list().copy().back();
+  const auto segment = stopped.log->parts().segments.copy().back();
   const std::int64_t position = segment->size();
   const Buffer batch = data_batch(7, 0, 4, 3);
   ASSERT_EQ(append(*stopped.log, batch).value().first_offset, 5);
@@ -142,7 +143,7 @@ TEST_F(LostRetries, ABatchOfTheActiveSegmentWithAnotherOffsetIsNotAcknowledged) 
 
 TEST_F(LostRetries, AnEmptiedBatchWithAnotherOffsetIsNoFiller) {
   stopped.start_without({});
-  const auto segment = stopped.log->segment_list().copy().back();
+  const auto segment = stopped.log->parts().segments.copy().back();
   const std::int64_t position = segment->size();
   const Buffer batch = data_batch(7, 0, 4, 3);
   ASSERT_EQ(append(*stopped.log, batch).value().first_offset, 5);
@@ -156,7 +157,7 @@ TEST_F(LostRetries, AnEmptiedBatchWithAnotherOffsetIsNoFiller) {
 TEST_F(LostRetries, AGapOfACompactionInTheActiveSegmentIsNoDamage) {
   stopped.harness.config->cleanup_compact = true;
   stopped.start_without({});
-  const auto segment = stopped.log->segment_list().copy().back();
+  const auto segment = stopped.log->parts().segments.copy().back();
   const std::int64_t position = segment->size();
   ASSERT_EQ(stopped.send(4), "stored at 5");
   ASSERT_EQ(stopped.send(5), "stored at 6");
@@ -181,7 +182,7 @@ TEST_F(LostRetries, DamageToTheBatchBeforeIsNoLoss) {
     replica->start_without({});
     const Buffer before = replica == &stopped ? data_batch(8, 0, 0) : marker_batch(8, 0, true);
     ASSERT_TRUE(append(*replica->log, make_batch({})));
-    const auto segment = replica->log->segment_list().copy().back();
+    const auto segment = replica->log->parts().segments.copy().back();
     const std::int64_t position = segment->size();
     ASSERT_TRUE(append(*replica->log, before, {.origin = AppendOrigin::kCoordinator}));
     ASSERT_EQ(replica->send(4), "stored at 7");
@@ -189,7 +190,7 @@ TEST_F(LostRetries, DamageToTheBatchBeforeIsNoLoss) {
     ASSERT_TRUE(segment->file().value()->write_at(position + 7, ByteView(Buffer{7})));
     EXPECT_EQ(replica->send(4), "later");
     ASSERT_TRUE(segment->file().value()->write_at(position, ByteView(Buffer(20))));
-    replica->log->health().note_damage({6, 7, "zeros"});
+    replica->log->note_damage({6, 7, "zeros"});
     EXPECT_EQ(replica->send(4), "known at 7");
   }
 }
@@ -229,7 +230,7 @@ TEST_F(LostRetries, AFlippedBitIsNoLoss) {
     suspected.push_back(offset);
   };
   stopped.start_without({});
-  const auto file = stopped.log->segment_list().copy()[3]->file().value();
+  const auto file = stopped.log->parts().segments.copy()[3]->file().value();
   const Buffer intact =
       *stopped.files.content(concat(stopped.harness.directory, '/', offset_name(3), ".log"));
   // These bytes have the control flag, the producer id, the format, a record and the offset.

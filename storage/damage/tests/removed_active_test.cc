@@ -3,6 +3,7 @@
 
 #include "storage/damage/log_checker.h"
 #include "storage/damage/log_repair.h"
+#include "storage/log/log_tiering.h"
 #include "storage/log/segment.h"
 #include "storage/simulation/simulated_file_system.h"
 #include "storage/tests/support.h"
@@ -64,7 +65,7 @@ TEST_P(RemovedActiveSegment, ARollKeepsItsRecordsAlthoughItIsTheOldest) {
 TEST_P(RemovedActiveSegment, ItsRecordsSurviveAPowerLossOneSecondLater) {
   LogChecker(harness.clock, {.bytes_per_second = 0}).step([this] { return std::vector{log}; });
   add_aborted_transaction(10);
-  ASSERT_TRUE(log->flusher().flush());
+  ASSERT_TRUE(log->flush());
   records = all_bytes(*log);
   log.reset();
   files.crash(CrashLoss::kAllUnsynced);

@@ -33,14 +33,14 @@ class CompactedFiles : public ::testing::Test {
         ASSERT_TRUE(log->roll());
       else
         ASSERT_TRUE(append(*log, keyed(std::string(1, key), concat(log->log_end_offset() % 10)), {}, epoch));
-    ASSERT_TRUE(log->flusher().flush());
+    ASSERT_TRUE(log->flush());
   }
   std::string path(std::int64_t base) const {
     return concat(harness.directory, '/', offset_name(base), ".log");
   }
   void stop(bool is_clean) {
     const std::int64_t end = log->log_end_offset();
-    ASSERT_TRUE(is_clean ? log->close() : log->inventory().store());
+    ASSERT_TRUE(is_clean ? log->close() : log->store_inventory());
     options = {.clean = is_clean, .recovery_point = is_clean ? end : 0, .high_watermark = end};
     log.reset();
     files.crash(CrashLoss::kNothing);
@@ -129,7 +129,7 @@ TEST_F(CompactedFiles, SegmentsAfterTheEndOfACleanStopAreIgnored) {
 
 TEST_F(CompactedFiles, AnOldInventoryCostsNoSegment) {
   write("ab|cd");
-  ASSERT_TRUE(log->inventory().store());
+  ASSERT_TRUE(log->store_inventory());
   const std::string inventory = concat(harness.directory, '/', kInventoryName);
   const Buffer old = *files.content(inventory);
   write("|e");
@@ -171,7 +171,7 @@ TEST_F(CompactedFiles, AnOldMarkOfACleanStopChangesNoLeaderEpoch) {
     files.crash(CrashLoss::kNothing);
     start();
     EXPECT_EQ(all_bytes(*log), before);
-    EXPECT_EQ(log->leader_epochs().epoch_of(offset), epoch);
+    EXPECT_EQ(log->epoch_of(offset), epoch);
     check_all();
     EXPECT_FALSE(log->damage());
   }
@@ -179,7 +179,7 @@ TEST_F(CompactedFiles, AnOldMarkOfACleanStopChangesNoLeaderEpoch) {
 
 TEST_F(CompactedFiles, AnOldInventoryDoesNotHideTheLossOfTheLastSegment) {
   write("a");
-  ASSERT_TRUE(log->inventory().store());
+  ASSERT_TRUE(log->store_inventory());
   const std::string inventory = concat(harness.directory, '/', kInventoryName);
   const Buffer old = *files.content(inventory);
   write("b|c");
@@ -194,14 +194,14 @@ TEST_F(CompactedFiles, AnOldInventoryDoesNotHideTheLossOfTheLastSegment) {
 TEST_F(CompactedFiles, TheEpochsFromBeforeAWholeTruncationChangeNoBatch) {
   epoch = 7;
   write("ab");
-  ASSERT_TRUE(log->inventory().store());
+  ASSERT_TRUE(log->store_inventory());
   ASSERT_TRUE(log->truncate_fully_and_start_at(1000));
   for (const std::int32_t next : {5, 8, 8}) ASSERT_TRUE(append(*log, keyed("c", "0"), {}, next));
   log.reset();
   files.crash(CrashLoss::kNothing);
   options = {.recovery_point = 2};
   start();
-  EXPECT_EQ(log->leader_epochs().epoch_of(1000), 5);
+  EXPECT_EQ(log->epoch_of(1000), 5);
   check_all();
   EXPECT_FALSE(log->damage());
 }
@@ -210,7 +210,7 @@ TEST_F(CompactedFiles, AnInventoryFromBeforeATruncationCostsNoSegment) {
   write("acc|c|ddd|e");
   harness.config->segment_bytes = static_cast<std::int32_t>(3 * keyed("a", "0").size());
   ASSERT_TRUE(compact(*log));
-  ASSERT_TRUE(log->inventory().store());
+  ASSERT_TRUE(log->store_inventory());
   const std::string inventory = concat(harness.directory, '/', kInventoryName);
   const Buffer old = *files.content(inventory);
   // The offset is in the gap at the end of the first segment, which keeps its size.
