@@ -454,6 +454,12 @@ Result<void, std::string> Broker::load_logs(const std::shared_ptr<const controll
     const auto* partition = topic ? topic->partition(name.partition) : nullptr;
     return partition == nullptr ? Uuid::zero() : partition->directory_of(id);
   };
+  plan.is_only_copy = [&](const TopicPartition& name) {
+    if (plan.is_stray(name, {})) return false;
+    const auto rules = publisher_.rules_of(name.topic);
+    return image->topic(name.topic)->partition(name.partition)->replicas.size() == 1 && !rules->has_backup &&
+           !rules->log->is_tiered;
+  };
   const auto report = logs_.load(plan);
   if (!report) return unexpected(report.error().message);
   broker_logger.info("Loaded ", report->logs, " logs in ", report->elapsed_ms, " ms, ", report->recovered,

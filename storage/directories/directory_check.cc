@@ -298,10 +298,11 @@ IoResult<ExaminedDirectory> examine_directory(FileSystem& files, const std::stri
   // After a crash, the checkpoint may still name partitions that were deleted.
   for (const auto& [partition, end] : absent)
     if (result.is_clean && end > known.log_starts[partition])
-      result.findings.push_back(
-          {FindingKind::kLostRecords, join_path(path, partition.to_string()), "the directory is missing",
-           "A start creates an empty replica. It copies the records from another replica, if there is one.",
-           known.log_starts[partition], end});
+      result.findings.push_back({FindingKind::kLostRecords, join_path(path, partition.to_string()),
+                                 "the directory is missing",
+                                 "A start copies the records from another replica or the backup. Without "
+                                 "these, new records follow the lost offsets.",
+                                 known.log_starts[partition], end});
   const auto identity = LogDirectory(files, path).read_identity();
   const std::string identity_path = join_path(path, "meta.properties");
   if (!identity)

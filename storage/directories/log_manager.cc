@@ -246,22 +246,31 @@ bool LogManager::prepare_directory(LogDirectory& directory, Loading& loading) {
   return true;
 }
 
-// A file system without a journal of its own can lose a new folder although its name was synced.
-void LogManager::restore_new_folders(Loading& loading, const LoadPlan& plan) {
+// Makes an empty folder for each log that is known to belong here. Its load then finds what was in it.
+void LogManager::restore_folders(Loading& loading, const LoadPlan& plan) {
   std::unordered_set<TopicPartition> found;
   for (const Loading::Job& job : loading.jobs) found.insert(job.partition);
-  for (const auto& [directory, offsets] : loading.offsets)
-    for (const auto& [partition, topic_id] : directory->journal->new_logs_of_last_run()) {
+  for (const auto& [directory, offsets] : loading.offsets) {
+    std::vector<TopicPartition> known;
+    // A file system without a journal of its own can lose a new folder although its name was synced.
+    for (const auto& [partition, topic_id] : directory->journal->new_logs_of_last_run())
+      if (!offsets.recovery_points.contains(partition) && !plan.is_stray(partition, topic_id))
+        known.push_back(partition);
+    // A new log would give out the lost offsets again. After a crash, they may be those of a deleted topic.
+    for (const auto& [partition, end] : offsets.recovery_points)
+      if (directory->was_clean && end > 0 && !found.contains(partition) && plan.is_only_copy &&
+          plan.is_only_copy(partition))
+        known.push_back(partition);
+    for (const TopicPartition& partition : known) {
       const bool is_here = loading.offsets.size() == 1 ||
                            (plan.directory_of && plan.directory_of(partition) == directory->id());
-      if (found.contains(partition) || offsets.recovery_points.contains(partition) || !is_here ||
-          plan.is_stray(partition, topic_id))
-        continue;
+      if (!is_here || !found.insert(partition).second) continue;
       const std::string name = partition.to_string();
       if (const auto made = files_.make_directory(join_path(directory->path(), name)); !made)
         return log_dirs_.set_offline(directory->path(), made.error().to_string());
       loading.jobs.push_back({directory, partition, name, &offsets});
     }
+  }
 }
 
 StorageResult<LoadReport> LogManager::load(const LoadPlan& plan) {
@@ -271,7 +280,7 @@ StorageResult<LoadReport> LogManager::load(const LoadPlan& plan) {
   for (const auto& directory : log_dirs_.all())
     if (directory->is_online() && directory->holds_partitions)
       directories += prepare_directory(*directory, loading) ? 1 : 0;
-  if (plan.is_stray && log_dirs_.offline_paths().empty()) restore_new_folders(loading, plan);
+  if (plan.is_stray && log_dirs_.offline_paths().empty()) restore_folders(loading, plan);
   for (const Loading::Job& job : loading.jobs)
     if (directories > 1 && plan.directory_of && !job.is_future())
       loading.copies[job.partition].push_back(job.as_copy(plan));

@@ -53,6 +53,9 @@ struct LoadPlan {
   std::function<Uuid(const std::string& topic)> topic_id_of;
   // Returns the id of the directory that holds the replica according to the metadata. May be empty.
   std::function<Uuid(const TopicPartition&)> directory_of;
+  // Returns true if the partition is here, and no other replica or object store has its records. May be
+  // empty.
+  std::function<bool(const TopicPartition&)> is_only_copy;
 };
 
 struct LoadReport {
@@ -170,7 +173,7 @@ class LogManager {
   using Role = LogTable::Role;
   struct Loading;
   bool prepare_directory(LogDirectory& directory, Loading& loading);
-  void restore_new_folders(Loading& loading, const LoadPlan& plan);
+  void restore_folders(Loading& loading, const LoadPlan& plan);
   void load_partition(const Loading& loading, std::size_t job, const LoadPlan& plan);
   // Opens the log in the folder `name`, and completes it from the journal unless it is a future replica.
   StorageResult<std::shared_ptr<Log>> open_and_replay(LogDirectory& directory,

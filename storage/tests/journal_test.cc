@@ -250,6 +250,23 @@ TEST(Journal, ItRestoresTheLostFolderOfANewLogThatTheMetadataKnows) {
       std::ranges::any_of(disk.files.paths(), [](const auto& path) { return path.contains("t-1"); }));
 }
 
+TEST(Journal, AfterACleanStopTheLostFolderOfAnOnlyCopyKeepsItsOffsets) {
+  NewLogsDisk disk;
+  disk.plan.is_stray = [](const TopicPartition&, const Uuid&) { return false; };
+  disk.plan.is_only_copy = [](const TopicPartition& name) { return name.partition == 0; };
+  for (const std::int32_t partition : {0, 1}) {
+    disk.commit(partition, 3);
+    disk.log(partition)->raise_high_watermark(3);
+  }
+  disk.logs->shutdown(1);
+  disk.logs.reset();
+  for (const auto* folder : {"/d1/t-0", "/d1/t-1"}) ASSERT_TRUE(remove_tree(disk.files, folder));
+  disk.start();
+  EXPECT_EQ(disk.logs->size(), 1U) << "another replica has the records of partition 1";
+  EXPECT_EQ(disk.log(0)->log_end_offset(), 3);
+  EXPECT_EQ(disk.log(0)->damage().value_or(Damage()).to, 3);
+}
+
 TEST(Journal, AnAppendThatMayNotWaitLeavesTheRollToItsCaller) {
   NewLogsDisk disk;
   disk.config->segment_bytes = std::ssize(make_batch({}));

@@ -310,6 +310,18 @@ def test_records_after_the_removal_of_all_segments_are_kept(new_cluster, ending,
                lambda: offsets_from(node, RECORDS) == list(range(RECORDS, RECORDS + 1 + count)))
 
 
+def test_a_folder_that_is_removed_after_a_stop_gives_no_offset_out_again(new_cluster):
+    cluster = filled(new_cluster, (1,))
+    node, folder = cluster[1], cluster[1].data / "orders-0"
+    node.stop()
+    shutil.rmtree(folder)
+    cluster.start()
+    eventually("the loss is noted", (folder / "barnabas.lost").exists)
+    assert (folder / "barnabas.lost").read_text().startswith(f"0 {RECORDS} ")
+    write_keys(cluster, "orders", 2, RECORDS)
+    eventually("the new records follow", lambda: offsets_from(node, 0) == [RECORDS, RECORDS + 1])
+
+
 def test_emptied_segments_count_as_removed(new_cluster):
     node = filled(new_cluster, (1,))[1]
     for segment in sorted((node.data / "orders-0").glob("*.log"))[:4]:
