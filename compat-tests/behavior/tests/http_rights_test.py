@@ -134,6 +134,15 @@ def test_rights_of_a_wait(service, bob, path, rights):
         assert status in ((403,) if missing else (200, 504))
 
 
+def test_the_wait_for_all_groups_needs_to_see_them_all(service, url, bob):
+    call("POST", f"{url}/groups/waited/offsets:reset", {**TOPICS, "to": "latest"})
+    wait_url = f"{service.endpoints[0]}/barnabas/v1/wait/caught-up?timeout_ms=0&quiet_ms=0"
+    for rights in ([], ["DESCRIBE CLUSTER"], ["DESCRIBE CLUSTER", "DESCRIBE GROUP", "DESCRIBE TOPIC"]):
+        status, answer = ask("GET", wait_url, None, bob([(right, "ALLOW") for right in rights]))
+        assert status == 403 and "waited" not in answer["message"]
+    assert ask("GET", wait_url)[0] in (200, 504)
+
+
 def test_every_route_has_its_rights_tested(service):
     root = "/barnabas/v1/clusters/{cluster_id}"
     for pattern, methods in call("GET", f"{service.endpoints[0]}/openapi.json")["paths"].items():

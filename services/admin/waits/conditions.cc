@@ -4,10 +4,12 @@
 #include <set>
 
 #include "common/strings/text.h"
+#include "services/admin/cluster/cluster.h"
 #include "services/admin/cluster/groups.h"
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/records.h"
 #include "services/admin/cluster/topics.h"
+#include "services/admin/routes/record_question.h"
 
 namespace barnabas::services::waits {
 namespace {
@@ -25,6 +27,7 @@ struct Readers {
   bool is_share = false;
   std::set<TopicPartition> assigned = {};
   std::set<std::string> topics = {};
+  cluster::Offsets positions = {};  // where the group continues
 };
 
 Readers readers_of(const Group& group) {
@@ -104,10 +107,8 @@ bool has_record_from(Job& job, const TopicPartition& partition, std::int64_t off
   }
 }
 
-// Where the group continues.
-cluster::Offsets positions_of(Job& job, Readers& readers) {
-  const std::string& id = job.request.parameter("group_id");
-  cluster::Offsets positions;
+void add_positions(Job& job, const std::string& id, Readers& readers) {
+  cluster::Offsets& positions = readers.positions;
   if (readers.is_share) {
     for (const ShareOffset& one : job.call(cluster::share_group, id).offsets)
       if (one.start_offset) positions[one.partition] = one.lag == 0 ? kAllDelivered : *one.start_offset;
@@ -116,7 +117,118 @@ cluster::Offsets positions_of(Job& job, Readers& readers) {
       positions[one.partition] = one.committed_offset;
   }
   for (const auto& [partition, offset] : positions) readers.topics.insert(partition.topic);
-  return positions;
+}
+
+struct LogEnds {
+  cluster::Offsets stable, written;  // for read_committed and for read_uncommitted
+};
+
+// Fails the job, with an error that may pass, if a partition has no leader.
+LogEnds log_ends_of(Job& job, const std::vector<Topic>& topics) {
+  if (const auto offline = cluster::first_offline(topics))
+    job.fail({ClusterError::Kind::kRetriable, concat("Partition ", *offline, " has no leader.")});
+  if (job.failed()) return {};
+  const auto ends_for = [&, leaders = cluster::leaders_of(topics)](cluster::Isolation isolation) {
+    return job.take(OffsetSearch(job.requester, leaders, OffsetSearch::kLatest, isolation).get());
+  };
+  LogEnds ends;
+  ends.written = ends_for(cluster::Isolation::kUncommitted);
+  ends.stable = ends_for(cluster::Isolation::kCommitted);
+  // A transaction may have ended between the two requests.
+  for (const auto& [partition, stable] : ends.stable)
+    ends.written[partition] = std::max(ends.written[partition], stable);
+  return ends;
+}
+
+std::string open_transaction(const TopicPartition& partition, std::int64_t offset) {
+  return concat("Partition ", partition, " has an open transaction at offset ", offset, ".");
+}
+
+// Adds the partitions of the readers' topics that they have not finished. `who` names them in a sentence.
+void add_unread(Job& job, const Readers& readers, std::string_view who, const LogEnds& ends,
+                Missing& missing) {
+  constexpr std::size_t kMaxReads = 10;  // that have found a record; the others are left to a later look
+  for (const auto& [partition, stable] : ends.stable) {
+    if (!readers.topics.contains(partition.topic)) continue;
+    const auto position = readers.positions.find(partition);
+    const bool has_position = position != readers.positions.end();
+    const std::int64_t end = ends.written.at(partition);
+    std::int64_t offset = has_position ? position->second : 0;
+    // An offset beyond the end says nothing about the records of this log, as in cluster::Backlog.
+    if (offset > end && offset != kAllDelivered) offset = 0;
+    if (offset >= end) continue;
+    if (missing.size() == kMaxReads) missing.emplace_back("Further partitions were not checked.");
+    if (missing.size() > kMaxReads) return;
+    if (offset < stable && has_record_from(job, partition, offset)) {
+      missing.push_back(concat("Partition ", partition, " ends at offset ", end, ", but ", who, " has ",
+                               has_position ? concat("offset ", position->second) : "no offset there", "."));
+    } else if (stable < end) {
+      missing.push_back(open_transaction(partition, stable));
+    }
+  }
+}
+
+// The groups that read records, with their positions, except those that the query leaves out.
+std::map<std::string, Readers> all_readers(Job& job) {
+  // A proxy shows the groups that its own user may see; a node must find all.
+  if (job.service.authorizer() != nullptr) job.call(cluster::check_rights);
+  std::map<std::string, Readers> all;
+  const auto add = [&all](const Group& group) {
+    Readers& readers = all[group.group_id] = readers_of(group);
+    // A retry topic may be created with its first record, and is assigned only later.
+    for (const GroupMember& member : group.members)
+      readers.topics.insert(member.topics.begin(), member.topics.end());
+  };
+  for (const Group& group : job.call(cluster::groups))
+    if (group.protocol_type.empty() || group.protocol_type == "consumer") add(group);
+  for (const ShareGroup& group : job.call(cluster::share_groups)) add(group);
+  for (const StreamsGroupInfo& group : job.call(cluster::streams_groups))
+    all[group.group_id] = readers_of(group);
+  for (const std::string& id : job.request.query_values("except")) all.erase(id);
+  for (auto& [id, readers] : all) {
+    add_positions(job, id, readers);
+    const auto is_seen = [&job](const std::string& topic) { return job.sees(ResourceType::kTopic, topic); };
+    if (!job.sees(ResourceType::kGroup, id) || !std::ranges::all_of(readers.topics, is_seen))
+      job.fail(
+          {ClusterError::Kind::kUnauthorized, "This wait needs Describe on all groups and their topics."});
+  }
+  // A classic group is in this state between the first two requests of its first member.
+  std::erase_if(all, [](const auto& one) { return one.second.members == 0 && one.second.topics.empty(); });
+  return all;
+}
+
+// Reads all positions before all ends. Both only rise, so if no position is below its end, there was an
+// instant at which no group had anything to read. `read_ends` gets the ends of the groups' topics.
+Missing unread_by_any(Job& job, cluster::Offsets& read_ends) {
+  const std::map<std::string, Readers> all = all_readers(job);
+  Missing missing;
+  for (const std::string& id : job.request.query_values("group"))
+    if (!all.contains(id)) missing.push_back(concat("Group ", id, " does not exist."));
+  if (all.empty() && missing.empty()) missing.emplace_back("There is no group.");
+  std::set<std::string> read;
+  for (const auto& [id, readers] : all) {
+    read.insert(readers.topics.begin(), readers.topics.end());
+    if (readers.members > 0 && readers.state != "Stable")
+      missing.push_back(concat("Group ", id, " is in the state ", readers.state, "."));
+  }
+  std::vector<Topic> topics =
+      job.call(cluster::describe_topics, std::nullopt, cluster::Reassignments::kOmitted);
+  std::erase_if(topics, [&](const Topic& topic) {
+    return !read.contains(topic.name) && (std::ranges::count(cluster::kInternalTopics, topic.name) > 0 ||
+                                          !job.sees(ResourceType::kTopic, topic.name));
+  });
+  const LogEnds ends = log_ends_of(job, topics);
+  for (const auto& [id, readers] : all)
+    add_unread(job, readers, concat("group ", id, readers.members > 0 ? "" : ", which has no members,"), ends,
+               missing);
+  for (const auto& [partition, stable] : ends.stable) {
+    const std::int64_t end = ends.written.at(partition);
+    if (read.contains(partition.topic))
+      read_ends[partition] = end;
+    else if (stable < end)  // the marker of a pipeline's output can be later than that of its offsets
+      missing.push_back(open_transaction(partition, stable));
+  }
+  return missing;
 }
 
 }  // namespace
@@ -136,50 +248,47 @@ Missing missing_assignments(Job& job, Progress&) {
 }
 
 Missing missing_reads(Job& job, Progress&) {
-  constexpr std::size_t kMaxReads = 10;  // that have found a record; the others are left to a later look
   Readers readers = find_readers(job);
-  const cluster::Offsets positions = positions_of(job, readers);
+  add_positions(job, job.request.parameter("group_id"), readers);
   Missing missing;
   const std::vector<Topic> topics = wanted_topics(job, readers.topics, missing);
-  if (const auto offline = cluster::first_offline(topics))
-    return {concat("Partition ", *offline, " has no leader.")};
-  if (job.failed()) return {};
-  const auto ends_for = [&, leaders = cluster::leaders_of(topics)](cluster::Isolation isolation) {
-    return job.take(OffsetSearch(job.requester, leaders, OffsetSearch::kLatest, isolation).get());
-  };
-  const cluster::Offsets ends = ends_for(cluster::Isolation::kUncommitted);
-  for (const auto& [partition, stable] : ends_for(cluster::Isolation::kCommitted)) {
-    const auto position = positions.find(partition);
-    const std::int64_t end = ends.contains(partition) ? ends.at(partition) : stable;
-    std::int64_t offset = position == positions.end() ? 0 : position->second;
-    // An offset beyond the end says nothing about the records of this log, as in cluster::Backlog.
-    if (offset > end && offset != kAllDelivered) offset = 0;
-    if (offset >= end) continue;
-    if (missing.size() == kMaxReads) {
-      missing.emplace_back("Further partitions were not checked.");
-      break;
-    }
-    if (offset < stable && has_record_from(job, partition, offset)) {
-      missing.push_back(
-          concat("Partition ", partition, " ends at offset ", end, ", but the group has ",
-                 position == positions.end() ? "no offset there" : concat("offset ", position->second), "."));
-    } else if (stable < end) {
-      missing.push_back(concat("Partition ", partition, " has an open transaction at offset ", stable, "."));
-    }
-  }
+  for (const Topic& topic : topics) readers.topics.insert(topic.name);
+  add_unread(job, readers, "the group", log_ends_of(job, topics), missing);
   return missing;
 }
 
+Missing missing_reads_of_all(Job& job, Progress& progress) {
+  const auto given = job.request.query_value("quiet_ms");
+  const std::chrono::milliseconds quiet(given ? parse_number<std::int64_t>(*given).value_or(-1)
+                                              : kUsualQuietMs);
+  if (quiet.count() < 0 || quiet.count() > kMaxQuietMs)
+    job.bad_request(concat("'quiet_ms' must be from 0 to ", kMaxQuietMs, "."));
+  const Time began = std::chrono::steady_clock::now();
+  cluster::Offsets ends;
+  const Missing missing = unread_by_any(job, ends);
+  const auto since = std::exchange(progress.quiet_since, std::nullopt);
+  if (job.failed() || !missing.empty()) return missing;
+  const bool has_stayed = since && ends == progress.ends;
+  if (quiet.count() == 0 || (has_stayed && began - *since >= quiet)) return {};
+  progress.quiet_since = has_stayed ? *since : std::chrono::steady_clock::now();
+  progress.ends = std::move(ends);
+  return {concat("The groups have caught up, but their topics were not quiet for ", quiet.count(), " ms.")};
+}
+
 Missing missing_records(Job& job, Progress& progress) {
-  constexpr std::int64_t kPageRecords = 10'000;
   const std::int64_t count = number_in_query(job, "count");
   const std::string& topic = job.request.parameter("topic_name");
   job.require(Operation::kRead, ResourceType::kTopic, topic);
+  RecordQuestion question = read_record_question(job.request);
+  if (!question.error.empty()) job.bad_request(question.error);
   if (job.failed()) return {};
-  const auto page = cluster::read_records(job.requester, {.topic = topic,
-                                                          .start = FromOffsets{progress.next_offsets},
-                                                          .limit = kPageRecords,
-                                                          .max_bytes = kPageBytes});
+  RecordQuery& query = question.query;
+  query.start = FromOffsets{progress.next_offsets};
+  query.limit = kMaxPageRecords;
+  query.max_bytes = kPageBytes;
+  question.search.order = RecordSearch::Order::kOldest;  // continues in all partitions
+  if (question.search.matches) query.search = question.search;
+  const auto page = read_decoded(job, query);
   if (!page && page.error().kind == ClusterError::Kind::kUnknownTopicOrPartition) {
     progress = {};
     return {concat("Topic ", topic, " does not exist.")};
@@ -188,15 +297,18 @@ Missing missing_records(Job& job, Progress& progress) {
     job.fail(page.error());
     return {};
   }
+  job.take(take_filter_error(question, *page));
+  if (job.failed()) return {};
   progress.records += std::ssize(page->records);
-  progress.next_offsets.clear();
+  const std::vector<std::int64_t> before = std::exchange(progress.next_offsets, {});
   for (const PartitionOffsets& partition : page->partitions) {
     progress.next_offsets.push_back(partition.next_offset);
-    progress.has_more |= !page->records.empty() && partition.next_offset < partition.latest_offset;
+    progress.has_more |= partition.next_offset < partition.latest_offset;
   }
+  progress.has_more &= progress.next_offsets != before;
   if (progress.records >= count) return {};
   return {concat("Topic ", topic, " has ", progress.has_more ? "at least " : "", progress.records, " of ",
-                 count, count == 1 ? " record." : " records.")};
+                 count, query.search ? " matching" : "", count == 1 ? " record." : " records.")};
 }
 
 }  // namespace barnabas::services::waits

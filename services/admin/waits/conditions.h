@@ -2,9 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "services/admin/cluster/offsets.h"
 #include "services/admin/job.h"
 
 namespace barnabas::services::waits {
@@ -17,10 +19,15 @@ struct Progress {
   std::int64_t records = 0;
   std::vector<std::int64_t> next_offsets;  // by partition
   bool has_more = false;                   // the next look needs no pause
+  cluster::Offsets ends;                   // of the partitions that the groups read
+  std::optional<Time> quiet_since;         // all groups have been at these ends since then
 };
+
+inline constexpr std::int64_t kUsualQuietMs = 500, kMaxQuietMs = 5'000;
 
 Missing missing_assignments(Job& job, Progress& progress);
 Missing missing_reads(Job& job, Progress& progress);
+Missing missing_reads_of_all(Job& job, Progress& progress);
 Missing missing_records(Job& job, Progress& progress);
 
 }  // namespace barnabas::services::waits

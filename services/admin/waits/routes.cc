@@ -6,6 +6,7 @@
 
 #include "common/strings/joined.h"
 #include "services/admin/job.h"
+#include "services/admin/routes/record_question.h"
 #include "services/admin/waits/conditions.h"
 
 namespace barnabas::services {
@@ -41,6 +42,8 @@ struct Wait {
   Time began = std::chrono::steady_clock::now();
   milliseconds pause{1};
   Progress progress = {};
+  bool is_late = false;                 // a look has ended after the timeout
+  std::optional<Time> last_quiet = {};  // the start of the quiet time at that look
 
   milliseconds waited() const {
     return std::chrono::floor<milliseconds>(std::chrono::steady_clock::now() - began);
@@ -68,9 +71,14 @@ void look(std::unique_ptr<Wait> wait, const Requester& whole) {
   if (job.failed()) missing = {job.error().message};
   const milliseconds waited = wait->waited();
   if (missing.empty()) return wait->responder.send(json_response(200, {{"waited_ms", waited.count()}}));
-  if (waited >= wait->timeout) return wait->responder.send(time_out(*wait, std::move(missing)));
+  const bool is_late = waited >= wait->timeout;
+  // A quiet time that began before the limit, or at the first look after it, may run to its end.
+  if (!wait->is_late) wait->last_quiet = wait->progress.quiet_since;
+  wait->is_late = is_late;
+  if (is_late && (!wait->last_quiet || wait->last_quiet != wait->progress.quiet_since))
+    return wait->responder.send(time_out(*wait, std::move(missing)));
   if (wait->progress.has_more) return look_soon(std::move(wait));
-  wait->pause = std::min({wait->pause * 2, kMaxPause, wait->timeout - waited});
+  wait->pause = is_late ? kMaxPause : std::min({wait->pause * 2, kMaxPause, wait->timeout - waited});
   const milliseconds pause = wait->pause;
   requester.sender().after(pause, [later = std::move(wait)](const Result<void, client::Error>& due) mutable {
     if (!due) return later->responder.send(response_of(due.error()));
@@ -114,9 +122,17 @@ Rows wait_rows() {
       Row("GET", "/barnabas/v1/wait/groups/{group_id}/caught-up", "waitUntilCaughtUp",
           "Waits until the group has committed or acknowledged all records of the topics.", kDescribeGroup,
           waits::begin<waits::missing_reads>, "Wait", "", {topic, timeout}),
+      Row("GET", "/barnabas/v1/wait/caught-up", "waitUntilAllCaughtUp",
+          "Waits until all groups have caught up, and their topics get no further record.",
+          Right{Operation::kDescribe}, waits::begin<waits::missing_reads_of_all>, "Wait", "",
+          {{"group", "string", "A group that must exist, too.", false, true},
+           {"except", "string", "A group that need not catch up.", false, true},
+           {"quiet_ms", "integer", "For how long no record may arrive: 500 by default, at most 5,000."},
+           timeout}),
       Row("GET", "/barnabas/v1/wait/topics/{topic_name}/records", "waitForRecords",
           "Waits until a consumer with read_committed finds so many records in the topic.", kReadTopic,
-          waits::begin<waits::missing_records>, "Wait", "", {{"count", "integer", "1 by default."}, timeout}),
+          waits::begin<waits::missing_records>, "Wait", "",
+          {{"count", "integer", "1 by default."}, kFilterCondition, kAllowIncomplete, timeout}),
   };
 }
 
