@@ -92,7 +92,8 @@ Step add_offsets(Requester& requester, const std::string& topic, const std::vect
 Step commit_offsets(Requester& requester, const SeedGroup& group) {
   const auto coordinator = services::cluster::find_coordinator(requester, group.id);
   if (!coordinator) return unexpected(coordinator.error());
-  const auto known = services::cluster::committed(requester, group.id);
+  auto known = services::cluster::committed(requester, group.id);
+  if (!known && known.error().kind == ClusterError::Kind::kNotFound) known.emplace();  // behind a proxy
   if (!known) return unexpected(known.error());
   client::CommittedOffsets offsets;
   for (const auto& [name, starts] : group.topics) {

@@ -1,5 +1,7 @@
 #include "services/admin/cluster/coordinators.h"
 
+#include <algorithm>
+
 #include "client/admin/groups.h"
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
@@ -44,8 +46,14 @@ Outcome<GroupsByType> list_groups(Requester& requester) {
 
 Outcome<std::int32_t> coordinator_of(Requester& requester, const std::string& group_id) {
   const auto storage = find_storage(requester);
-  if (storage && storage->empty()) return no_such_group(group_id);
-  return find_coordinator(requester, group_id);
+  if (!storage || !storage->empty()) return find_coordinator(requester, group_id);
+  // A proxy hides the topic from its tenants, but lists their groups.
+  const auto groups = list_groups(requester);
+  if (!groups) return unexpected(groups.error());
+  for (const auto& [type, by_coordinator] : *groups)
+    for (const auto& [coordinator, ids] : by_coordinator)
+      if (std::ranges::count(ids, group_id) > 0) return coordinator;
+  return no_such_group(group_id);
 }
 
 Outcome<std::int32_t> find_coordinator(Requester& requester, const std::string& group_id) {
