@@ -34,8 +34,6 @@ bool asks_for_help(tools::Arguments arguments);
 int print_text(std::string_view text);
 int refuse_usage(std::string_view program, std::string_view error, std::string_view usage);
 
-inline constexpr tools::Option kSchemaRegistry{"schema-registry", "url,...",
-                                               "A schema registry: http://[user:password@]host:port."};
 inline constexpr tools::Option kOverride{"override", "KEY=VALUE", {}};
 // The values of kOverride in their order. The error is a sentence for the user.
 Result<std::vector<std::pair<std::string, std::string>>, std::string> overrides_of(

@@ -4,14 +4,15 @@
 #include <future>
 #include <thread>
 
-#include "apps/foreign_cluster.h"
+#include "apps/endpoint.h"
 #include "apps/programs.h"
 #include "common/clock.h"
-#include "network/http/client.h"
 #include "network/http/urls.h"
-#include "security/tls/renewed_tls.h"
 #include "services/doctor/bundle.h"
 #include "services/report.h"
+#include "tools/admin/foreign_cluster.h"
+#include "tools/admin/own_connection.h"
+#include "tools/framework/moment.h"
 #include "tools/framework/print.h"
 #include "tools/tools.h"
 
@@ -19,59 +20,45 @@ namespace barnabas::apps {
 namespace {
 
 using services::report::Report;
+using tools::ForeignCluster;
+using tools::OwnConnection;
 using DoctorReply = Result<services::report::Reply, std::string>;
 
-constexpr const char* kOwnEndpoint = "http://127.0.0.1:9080";
-
-tools::Syntax doctor_syntax() {
-  return tools::connecting(
+tools::Options doctor_options(tools::Arguments arguments) {
+  return tools::own_options(
       "Finds problems of a cluster and of its clients. Asks the HTTP endpoint of a broker or proxy, with the "
       "token in the environment variable BARNABAS_TOKEN; with --bootstrap-server, examines any Kafka cluster "
       "itself. Exits with 1 if there is a warning or an error, or a check has failed.",
-      {{"url", "url", "The HTTP endpoint. Default: http://127.0.0.1:9080."},
+      {kUrl,
        {"watch", "seconds", "With --bootstrap-server: how long the cluster is observed. Default: 5."},
        {"patience", "seconds", "How long a consumer or a transaction may make no progress. Default: 120."},
        {"bundle", "file",
         "Writes the state of all nodes to a file, without secrets or records. --url can then be repeated. "
         "Default: barnabas-bundle.json.",
         true},
-       {"json", {}, "Prints the findings as JSON."}});
+       {"json", {}, "Prints the findings as JSON."}},
+      arguments);
 }
 
-tools::Syntax clients_syntax() {
-  return tools::connecting(
+tools::Options clients_options(tools::Arguments arguments) {
+  return tools::own_options(
       "Prints what each client has done, also after it has gone. Asks the HTTP endpoint of a broker or "
       "proxy, "
       "with the token in the environment variable BARNABAS_TOKEN; with --bootstrap-server, asks the brokers.",
-      {{"url", "url", "The HTTP endpoint. Default: http://127.0.0.1:9080."},
+      {kUrl,
        {"client", "id", "Only the client with this client.id."},
        {"group", "id", "Only this group, and its clients."},
        {"topic", "name", "Only this topic, and its clients."},
-       {"since", "seconds", "Only what has happened in the last so many seconds."},
+       {"since", "time", "Only what has happened since then, such as 2h, or in the last so many seconds."},
        {"limit", "count", "How many lines. Default: 200."},
-       {"json", {}, "Prints the timeline as JSON."}});
+       {"json", {}, "Prints the timeline as JSON."}},
+      arguments);
 }
 
-DoctorReply ask_endpoint(std::string url, const std::string& target) {
-  if (url.ends_with('/')) url.pop_back();
-  http::ClientRequest request{
-      .url = url + target, .timeout = std::chrono::seconds(30), .most_body_bytes = 16 << 20};
-  const char* const token = std::getenv("BARNABAS_TOKEN");
-  if (token != nullptr) request.headers.emplace_back("Authorization", concat("Bearer ", token));
-  const auto tls = security::RenewedTls::for_client([] {
-    return security::read_tls_settings([](std::string_view) { return std::optional<std::string>(); });
-  });
-  if (tls)
-    request.secure = [&tls](int socket, const std::string& host) { return (*tls)->connect(socket, host); };
-  auto response = http::fetch(std::move(request));
-  if (!response)
-    return unexpected(
-        concat(response.error(), ". --url names another endpoint, --bootstrap-server a Kafka cluster."));
-  if (response->status == 401)
-    return unexpected(concat(
-        "The endpoint needs its token in the environment variable BARNABAS_TOKEN.",
-        token == nullptr ? ""
-                         : " It has refused this one; by default, each node has its own file admin.token."));
+DoctorReply get_from_endpoint(const std::string& url, const std::string& target) {
+  auto response =
+      ask_endpoint(url, "GET", target, ". --url names another endpoint, --bootstrap-server a Kafka cluster.");
+  if (!response) return unexpected(std::move(response.error()));
   return services::report::Reply{response->status, std::move(response->body)};
 }
 
@@ -100,7 +87,7 @@ std::int32_t seconds_of(const tools::Options& options, std::string_view name, st
 Result<Report, std::string> examine_cluster(const tools::Options& options, const std::string& query) {
   constexpr int kSamples = 10;
   const std::chrono::milliseconds watch = std::chrono::seconds(seconds_of(options, "watch", 5));
-  ForeignCluster cluster(options, "barnabas-doctor",
+  ForeignCluster cluster(OwnConnection(options), "barnabas-doctor",
                          std::min<std::chrono::milliseconds>(watch / kSamples, std::chrono::seconds(10)));
   const auto get = [&cluster](const std::string& target) { return ask_router(cluster.router(), target); };
   // The first look starts the samples, and shows whether the cluster responds at all.
@@ -110,12 +97,6 @@ Result<Report, std::string> examine_cluster(const tools::Options& options, const
   return services::report::make_report(get, query, services::report::add_findings);
 }
 
-bool asks_brokers(const tools::Options& options) {
-  const bool is_direct = options.has_any({"bootstrap-server", "broker-list", "zookeeper"});
-  if (is_direct && options.has("url")) options.refuse("Give either --url or --bootstrap-server.");
-  return is_direct;
-}
-
 int write_bundle(const tools::Options& options, const std::string& query) {
   if (options.has_any({"watch", "json"})) options.refuse("--bundle takes neither --watch nor --json.");
   const std::string path =
@@ -123,12 +104,13 @@ int write_bundle(const tools::Options& options, const std::string& query) {
   std::optional<ForeignCluster> cluster;
   std::vector<services::doctor::BundleSource> sources;
   if (asks_brokers(options)) {
-    cluster.emplace(options, "barnabas-doctor", std::chrono::seconds(10));
+    cluster.emplace(OwnConnection(options), "barnabas-doctor");
     sources.push_back({"", std::bind_front(ask_router, std::cref(cluster->router()))});
   }
   for (const std::string& url : options.values("url"))
-    sources.push_back({url, std::bind_front(ask_endpoint, url)});
-  if (sources.empty()) sources.push_back({kOwnEndpoint, std::bind_front(ask_endpoint, kOwnEndpoint)});
+    sources.push_back({url, std::bind_front(get_from_endpoint, url)});
+  if (sources.empty())
+    sources.push_back({endpoint_url(options), std::bind_front(get_from_endpoint, endpoint_url(options))});
   const auto bundle = services::doctor::make_bundle(sources, query);
   if (!bundle) {
     tools::print_error_line("The doctor cannot examine the cluster: ", bundle.error());
@@ -145,17 +127,17 @@ int write_bundle(const tools::Options& options, const std::string& query) {
 }
 
 int print_findings(tools::Arguments arguments) {
-  const tools::Options options = tools::options_or_help(doctor_syntax(), arguments);
+  const tools::Options options = doctor_options(arguments);
   const bool is_direct = asks_brokers(options);
   if (!is_direct && options.has_any({"watch", "command-config"}))
     options.refuse("--watch and --command-config need --bootstrap-server.");
   const std::int32_t patience = seconds_of(options, "patience", 120);
   const std::string query = concat("/findings?patience_seconds=", patience);
   if (options.has("bundle")) return write_bundle(options, query);
-  const std::string url = options.optional("url").value_or(kOwnEndpoint);
+  const std::string url = endpoint_url(options);
   const auto report = is_direct ? examine_cluster(options, query)
-                                : services::report::make_report(std::bind_front(ask_endpoint, url), query,
-                                                                services::report::add_findings);
+                                : services::report::make_report(std::bind_front(get_from_endpoint, url),
+                                                                query, services::report::add_findings);
   if (!report) {
     tools::print_error_line("The doctor cannot examine the cluster: ", report.error());
     return EXIT_FAILURE;
@@ -168,12 +150,14 @@ int print_findings(tools::Arguments arguments) {
 }
 
 int print_timeline(tools::Arguments arguments) {
-  const tools::Options options = tools::options_or_help(clients_syntax(), arguments);
+  const tools::Options options = clients_options(arguments);
   std::string route = concat("/timeline?limit=", options.number<std::int32_t>("limit").value_or(200));
-  if (const auto seconds = options.number<std::int32_t>("since")) {
-    if (*seconds < 1) options.refuse("--since must be at least 1 second.");
-    route += concat("&since_ms=",
-                    std::max<std::int64_t>(SystemClock().wall_ms() - *seconds * std::int64_t{1000}, 0));
+  if (const auto since = options.optional("since")) {
+    const std::int64_t now_ms = SystemClock().wall_ms();
+    auto ms = tools::parse_moment(*since, now_ms);
+    if (!ms && *since != "0") ms = tools::parse_moment(*since + "s", now_ms);
+    if (!ms) options.refuse(concat("--since must be at least 1 second, ", tools::kMomentForms, "."));
+    route += concat("&since_ms=", ms.value_or(0));
   }
   for (const auto& [option, name] :
        {std::pair("client", "client_id"), std::pair("group", "group_id"), std::pair("topic", "topic_name")})
@@ -181,12 +165,11 @@ int print_timeline(tools::Arguments arguments) {
       route += concat("&", name, "=", http::percent_encode(*value));
   std::optional<ForeignCluster> cluster;
   if (asks_brokers(options))
-    cluster.emplace(options, "barnabas-clients", std::chrono::seconds(10));
+    cluster.emplace(OwnConnection(options), "barnabas-clients");
   else if (options.has("command-config"))
     options.refuse("--command-config needs --bootstrap-server.");
   const auto get = [&](const std::string& target) {
-    return cluster ? ask_router(cluster->router(), target)
-                   : ask_endpoint(options.optional("url").value_or(kOwnEndpoint), target);
+    return cluster ? ask_router(cluster->router(), target) : get_from_endpoint(endpoint_url(options), target);
   };
   const auto report = services::report::make_report(get, route, services::report::add_timeline);
   if (report)
@@ -196,20 +179,16 @@ int print_timeline(tools::Arguments arguments) {
   return report && report->is_healthy ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
-int run_with_endpoint(const tools::Tool& tool, tools::Arguments arguments) {
-  // Without arguments, a tool prints its help.
-  return tools::run({&tool, arguments.empty() ? std::vector<std::string>{"--url", kOwnEndpoint}
-                                              : std::vector(arguments.begin(), arguments.end())});
-}
-
 }  // namespace
 
 int run_doctor(tools::Arguments arguments) {
-  return run_with_endpoint({"doctor", {}, {}, print_findings}, arguments);
+  const tools::Tool tool{"doctor", {}, {}, print_findings};
+  return tools::run({&tool, {arguments.begin(), arguments.end()}});
 }
 
 int run_clients(tools::Arguments arguments) {
-  return run_with_endpoint({"clients", {}, {}, print_timeline}, arguments);
+  const tools::Tool tool{"clients", {}, {}, print_timeline};
+  return tools::run({&tool, {arguments.begin(), arguments.end()}});
 }
 
 }  // namespace barnabas::apps

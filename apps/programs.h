@@ -45,6 +45,11 @@ int run_proxy(std::span<const std::string> words);
 int run_registry(std::span<const std::string> arguments, Properties defaults = {},
                  const std::function<void(const std::vector<std::string>&)>& on_ready = {});
 
+// `barnabas reset`: erases or empties a cluster with the test controls. Returns the exit code.
+int run_reset(tools::Arguments arguments);
+// `barnabas seed`: applies a seed file to any Kafka cluster. Returns the exit code.
+int run_seed(tools::Arguments arguments);
+
 // `barnabas rest-proxy`: the REST Proxy for any Kafka cluster.
 // Runs until a stop signal, and returns the exit code. The arguments replace `defaults`, which have the names
 // of Confluent's REST Proxy. `on_ready` gets the addresses.

@@ -4,13 +4,13 @@
 #include <utility>
 #include <vector>
 
-#include "apps/command_line.h"
 #include "common/settings/file_reader.h"
 #include "common/strings/edit_distance.h"
 #include "common/strings/joined.h"
 #include "common/strings/text.h"
 #include "proxy/settings_file.h"
 #include "proxy/settings_table.h"
+#include "tools/framework/options.h"
 
 namespace barnabas::apps {
 namespace {
@@ -41,9 +41,10 @@ using proxy::Setting;
 std::vector<tools::Option> proxy_command_options() {
   std::vector<tools::Option> options{{"check", {}, {}}};
   for (const Setting& setting : proxy::settings())
-    options.push_back(setting.flag.substr(2) == kSchemaRegistry.name
-                          ? kSchemaRegistry
-                          : tools::Option{setting.flag.substr(2), setting.argument, setting.help});
+    options.push_back({.name = setting.flag.substr(2),
+                       .value = setting.argument,
+                       .help = setting.help,
+                       .alias = setting.key == "bootstrap_servers" ? "b" : ""});
   return options;
 }
 

@@ -10,6 +10,7 @@
 #include "common/strings/letter_case.h"
 #include "services/registry/service.h"
 #include "tools/admin/client.h"
+#include "tools/admin/own_connection.h"
 #include "tools/framework/property_options.h"
 
 namespace barnabas::apps {
@@ -25,23 +26,23 @@ bool names_cluster(const Properties& properties) {
 }
 
 void add_arguments(tools::Arguments arguments, Properties& properties) {
-  if (arguments.empty() && names_cluster(properties)) return;  // otherwise the help is printed
-  const tools::Options options = tools::options_or_help(
-      tools::connecting(
-          "Serves the API of Confluent's Schema Registry, with the schemas in a topic of a Kafka cluster.",
-          {{"listen", "host:port", "The address of the registry. Default: 127.0.0.1:8081."},
-           {"config", "file", "A properties file with the settings of Confluent's registry."},
-           {"property", "key=value", "One of those settings."}}),
+  if (arguments.empty() && names_cluster(properties)) return;
+  const tools::Options options = tools::own_options(
+      "Serves the API of Confluent's Schema Registry, with the schemas in a topic of a Kafka cluster.",
+      {{"listen", "host:port", "The address of the registry. Default: 127.0.0.1:8081."},
+       {"config", "file", "A properties file with the settings of Confluent's registry."},
+       {"property", "key=value", "One of those settings."}},
       arguments);
   std::ranges::move(tools::property_options(options, {"config"}, {"property"}),
                     std::back_inserter(properties));
-  for (const auto& [key, value] : tools::read_command_config(options.optional("command-config")))
-    properties.emplace_back("kafkastore." + key, value);
-  if (const auto servers = tools::bootstrap_servers(options))
-    properties.emplace_back("kafkastore.bootstrap.servers", *servers);
+  const tools::OwnConnection connection(options);
+  const bool has_own_cluster = names_cluster(properties);
+  for (const auto& [key, value] : connection.file()) properties.emplace_back("kafkastore." + key, value);
+  if (connection.named_brokers() && (tools::has_brokers_option(options) || !has_own_cluster))
+    properties.emplace_back("kafkastore.bootstrap.servers", *connection.named_brokers());
   if (const auto address = options.optional("listen"))
     properties.emplace_back("listeners", address->contains("://") ? *address : "http://" + *address);
-  if (!names_cluster(properties)) options.require({"bootstrap-server"});
+  if (!names_cluster(properties)) options.refuse(tools::kNoBrokers);
 }
 
 registry::Options registry_options(const SettingsReader& properties) {

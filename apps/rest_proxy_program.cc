@@ -16,6 +16,7 @@
 #include "services/admin/service.h"
 #include "services/rest_proxy/rest_proxy.h"
 #include "tools/admin/client.h"
+#include "tools/admin/own_connection.h"
 #include "tools/framework/property_options.h"
 
 namespace barnabas::apps {
@@ -34,26 +35,27 @@ bool names_cluster(const Properties& properties) {
 }
 
 void add_arguments(tools::Arguments arguments, Properties& properties) {
-  if (arguments.empty() && names_cluster(properties)) return;  // otherwise the help is printed
-  const tools::Options options = tools::options_or_help(
-      tools::connecting("Serves the API of Confluent's REST Proxy, versions 2 and 3, for a Kafka cluster.",
-                        {{"listen", "host:port", "The address of the proxy. Default: 127.0.0.1:8082."},
-                         kSchemaRegistry,
-                         {"config", "file", "A properties file with the settings of Confluent's proxy."},
-                         {"property", "key=value", "One of those settings."}}),
-      arguments);
+  if (arguments.empty() && names_cluster(properties)) return;
+  const tools::Options options =
+      tools::own_options("Serves the API of Confluent's REST Proxy, versions 2 and 3, for a Kafka cluster.",
+                         {{"listen", "host:port", "The address of the proxy. Default: 127.0.0.1:8082."},
+                          tools::kSchemaRegistry,
+                          {"config", "file", "A properties file with the settings of Confluent's proxy."},
+                          {"property", "key=value", "One of those settings."}},
+                         arguments);
   std::ranges::move(tools::property_options(options, {"config"}, {"property"}),
                     std::back_inserter(properties));
-  for (const auto& [key, value] : tools::read_command_config(options.optional("command-config")))
-    properties.emplace_back("client." + key, value);
-  if (const auto servers = tools::bootstrap_servers(options))
+  const tools::OwnConnection connection(options);
+  for (const auto& [key, value] : connection.file()) properties.emplace_back("client." + key, value);
+  if (connection.named_brokers() && (tools::has_brokers_option(options) || !names_cluster(properties)))
     for (const char* key : {"bootstrap.servers", "client.bootstrap.servers"})
-      properties.emplace_back(key, *servers);
-  if (const auto url = options.optional(kSchemaRegistry.name))
-    properties.emplace_back("schema.registry.url", *url);
+      properties.emplace_back(key, *connection.named_brokers());
+  if (connection.named_registry() && (options.has(tools::kSchemaRegistry.name) ||
+                                      find_property(properties, "schema.registry.url") == nullptr))
+    properties.emplace_back("schema.registry.url", *connection.named_registry());
   if (const auto address = options.optional("listen"))
     properties.emplace_back("listeners", address->contains("://") ? *address : "http://" + *address);
-  if (!names_cluster(properties)) options.require({"bootstrap-server"});
+  if (!names_cluster(properties)) options.refuse(tools::kNoBrokers);
 }
 
 // Of the Kafka client that all requests share, by precedence.

@@ -17,6 +17,7 @@
 #include "storage/backup/collector.h"
 #include "storage/files/posix_file_system.h"
 #include "tools/admin/client.h"
+#include "tools/admin/own_connection.h"
 #include "tools/framework/print.h"
 #include "tools/tools.h"
 
@@ -80,23 +81,18 @@ int exit_code_for(const std::vector<std::string>& problems) {
 }
 
 int restore_topics(tools::Arguments arguments) {
-  const tools::Options options = tools::options_or_help(
-      tools::connecting(
-          "Restores topics or a whole cluster into a running cluster that uses the same object store. Can be "
-          "repeated. Exits with 1 if anything was not restored.",
-          backup_options(
-              {{"topic", "name", "Restores only this topic, also a deleted one. Can be given several times."},
-               {"as", "name", "Restores the topic under this name, and changes no group."},
-               {"drill",
-                {},
-                "Only reads the store, so the old cluster may run. Copies tiered topics to the disks."},
-               {"fewer-replicas",
-                {},
-                "Gives a topic fewer replicas than it had if the cluster lacks brokers."},
-               {"force",
-                {},
-                "Takes the old cluster, or the replicas of a partition without a leader, for lost."},
-               {"dry-run", {}, "Only prints what the store has. Needs no cluster."}})),
+  const tools::Options options = tools::own_options(
+      "Restores topics or a whole cluster into a running cluster that uses the same object store. Can be "
+      "repeated. Exits with 1 if anything was not restored.",
+      backup_options(
+          {{"topic", "name", "Restores only this topic, also a deleted one. Can be given several times."},
+           {"as", "name", "Restores the topic under this name, and changes no group."},
+           {"drill",
+            {},
+            "Only reads the store, so the old cluster may run. Copies tiered topics to the disks."},
+           {"fewer-replicas", {}, "Gives a topic fewer replicas than it had if the cluster lacks brokers."},
+           {"force", {}, "Takes the old cluster, or the replicas of a partition without a leader, for lost."},
+           {"dry-run", {}, "Only prints what the store has. Needs no cluster."}}),
       arguments);
   BackupAccess access(options);
   node::RestoreChoice& choice = access.choice;
@@ -106,7 +102,12 @@ int restore_topics(tools::Arguments arguments) {
   choice.allows_fewer_replicas = options.has("fewer-replicas");
   choice.is_forced = options.has("force");
   std::optional<tools::AdminClient> client;
-  if (!options.has("dry-run")) client.emplace(tools::admin_settings(options)).nodes();
+  if (!options.has("dry-run")) {
+    const tools::OwnConnection connection(options);
+    if (!connection.named_brokers()) options.refuse(tools::kNoBrokers);
+    // A cluster that has just been started gets the full minute of Kafka's tools.
+    client.emplace(tools::admin_settings(connection.file(), connection.named_brokers())).nodes();
+  }
   return exit_code_for(
       node::restore(*access.store, client ? &client->sender() : nullptr, choice, print_backup_line));
 }

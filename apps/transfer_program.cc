@@ -9,16 +9,18 @@
 #include <system_error>
 #include <thread>
 
-#include "apps/command_line.h"
-#include "apps/foreign_cluster.h"
 #include "apps/import_parts.h"
 #include "apps/programs.h"
 #include "apps/stop_signals.h"
+#include "common/clock.h"
 #include "common/contains.h"
 #include "common/encoding/json.h"
 #include "common/mutex.h"
 #include "network/http/urls.h"
 #include "services/doctor/wording.h"
+#include "tools/admin/foreign_cluster.h"
+#include "tools/admin/own_connection.h"
+#include "tools/framework/moment.h"
 #include "tools/framework/print.h"
 #include "tools/tools.h"
 
@@ -26,38 +28,48 @@ namespace barnabas::apps {
 namespace {
 
 using services::doctor::counted;
+using tools::ForeignCluster;
+using tools::header_of;
+using tools::reason_of;
 
-constexpr std::chrono::seconds kExportTimeout(30);
-
-tools::Syntax export_syntax() {
-  return tools::connecting(
+tools::Options export_options(tools::Arguments arguments) {
+  return tools::own_options(
       "Prints the records of a topic as JSON lines, by partition and offset, with their stored bytes. Leaves "
       "out aborted records, and those that arrive meanwhile.",
-      {{"topic", "name", "The topic."},
+      {{"topic", "name", "The topic. Its name may also stand alone."},
        {"partition", "number", "Only this partition."},
-       {"from-time", "time",
-        "Only records with this timestamp or a later one: ISO 8601, or milliseconds since 1970."},
-       {"to-time", "time", "Only records with an earlier timestamp."},
+       {.name = "since",
+        .value = "time",
+        .help = "Only records with this timestamp or a later one, such as 2026-01-31T12:00Z or 2h.",
+        .alias = "from-time"},
+       {.name = "until",
+        .value = "time",
+        .help = "Only records with an earlier timestamp.",
+        .alias = "to-time"},
        {"text", "text", "Only records that contain this text, in any letter case."},
-       {"where", "condition", "Only records whose fields meet the condition, such as 'customer.id = 7'."},
+       {.name = "where",
+        .value = "condition",
+        .help = "Only records whose fields meet the condition, such as 'customer.id = 7'.",
+        .alias = "w"},
        {"max-records", "count", "Ends after so many records."},
        {"key-format", "format", "How keys are decoded for the filters; as for values."},
        {"value-format", "format",
         "How values are decoded: auto, schema, plain, long, integer, double, uuid, msgpack, or text for not "
         "at all. Default: auto with a filter or a registry."},
-       kSchemaRegistry,
+       tools::kSchemaRegistry,
        {"allow-incomplete",
         {},
         "Succeeds although open transactions hide records, records cannot be decoded, or the registry does "
-        "not answer."}});
+        "not answer."}},
+      arguments);
 }
 
-tools::Syntax import_syntax() {
-  return tools::connecting(
+tools::Options import_options(tools::Arguments arguments) {
+  return tools::own_options(
       "Writes records to a topic that exists: the JSON lines of barnabas export or kcat -J, or an array of "
       "them. They keep their bytes and timestamps, and their partitions unless the export is from a topic "
       "with another number of them.",
-      {{"topic", "name", "The topic."},
+      {{"topic", "name", "The topic. Its name may also stand alone."},
        {"input", "file", "The lines. Default: standard input."},
        {"keep-partitions", {}, "Keeps the partitions in any case."},
        {"partition-by-key", {}, "Lets the keys choose the partitions."},
@@ -65,27 +77,23 @@ tools::Syntax import_syntax() {
         "How keys choose them: murmur2 (Java), crc32 (librdkafka), fnv1a (Sarama) or fnv1a_reference. "
         "Implies --partition-by-key. Default: auto, as in the topic's records."},
        {"new-timestamps", {}, "Gives the records the current time."},
-       kSchemaRegistry,
+       tools::kSchemaRegistry,
        {"keep-schema-ids", {}, "Does not check schema ids, or map them to those of the registry."},
        {"allow-protected", {}, "Also writes to the topic of a schema registry."},
        {"allow-expired", {}, "Also writes records that are older than the topic's retention."},
        {"allow-plain-text", {}, "Also writes records that a proxy has exported from an encrypted topic."},
        {"skip-refused", {}, "Leaves out the records that the topic refuses, and names them."},
        {"continue", "place", "Writes the rest of the same input after a failure, which prints the place."},
-       {"dry-run", {}, "Only checks and counts the lines."}});
-}
-
-tools::Options transfer_options(const tools::Syntax& syntax, tools::Arguments arguments) {
-  tools::Options options = tools::options_or_help(syntax, arguments);
-  tools::require_servers(options);
-  options.require({"topic"});
-  if (!options.operands().empty())
-    options.refuse(concat("Unexpected argument '", options.operands().front(), "'."));
-  return options;
+       {"dry-run", {}, "Only checks and counts the lines."}},
+      arguments);
 }
 
 std::string records_path(const tools::Options& options) {
-  return concat("/barnabas/v1/topics/", http::percent_encode(options.value("topic")), "/records");
+  std::vector<std::string> topics = options.values("topic");
+  topics.insert(topics.end(), options.operands().begin(), options.operands().end());
+  if (topics.empty()) options.refuse("The name of a topic is missing.");
+  if (topics.size() > 1) options.refuse(concat("Unexpected argument '", topics[1], "'."));
+  return concat("/barnabas/v1/topics/", http::percent_encode(topics.front()), "/records");
 }
 
 // One line on a terminal, which each call replaces.
@@ -103,60 +111,44 @@ int end_transfer(int code, std::string_view text) {
   return code;
 }
 
-std::string reason_of(const http::Response& response) {
-  const json::Value error = json::parse_or_null(response.body);
-  const std::string* message = json::text_member(error, "message");
-  return message != nullptr ? *message : response.body;
-}
-
-std::optional<std::string> header_of(const http::Response& response, std::string_view name) {
-  for (const auto& [own, value] : response.headers)
-    if (own == name) return value;
-  return std::nullopt;
-}
-
 std::int64_t count_in_header(const http::Response& response, std::string_view name) {
   return parse_number<std::int64_t>(header_of(response, name).value_or("")).value_or(0);
 }
 
-std::string export_target(const tools::Options& options) {
-  constexpr std::pair<std::string_view, std::string_view> kParameters[] = {{"partition", "partition"},
-                                                                           {"from-time", "time"},
-                                                                           {"to-time", "end_time"},
-                                                                           {"text", "text"},
-                                                                           {"where", "where"}};
+std::string export_target(const tools::Options& options, bool has_registry) {
   std::string target = records_path(options) + concat("/export?paged=true&ignore_case=true&allow_incomplete=",
                                                       options.has("allow-incomplete"));
-  for (const auto& [option, parameter] : kParameters)
-    if (options.has(option))
-      target += concat('&', parameter, '=', http::percent_encode(options.value(option)));
-  const char* const usual = options.has_any({"text", "where", "schema-registry"}) ? "auto" : "text";
+  for (const char* name : {"partition", "text", "where"})
+    if (const auto value = options.optional(name)) {
+      if (value->empty()) options.refuse(concat("--", name, " has an empty value."));
+      target += concat('&', name, '=', http::percent_encode(*value));
+    }
+  for (const auto& [option, parameter] : {std::pair("since", "time"), std::pair("until", "end_time")})
+    if (const auto text = options.optional(option)) {
+      auto ms = tools::parse_moment(*text, SystemClock().wall_ms());
+      if (!ms) ms = parse_number<std::int64_t>(*text);
+      if (!ms) options.refuse(concat("--", option, " must be ", tools::kMomentForms, "."));
+      target += concat('&', parameter, '=', ms.value_or(0));
+    }
+  const char* const usual = options.has_any({"text", "where"}) || has_registry ? "auto" : "text";
   for (const char* part : {"key", "value"})
     target += concat('&', part, '=',
                      http::percent_encode(options.optional(concat(part, "-format")).value_or(usual)));
   return target;
 }
 
-// Waits while a partition has no leader.
-http::Response ask_with_retries(const http::Router& router, const std::string& target) {
-  const auto end = std::chrono::steady_clock::now() + kExportTimeout;
-  for (;; std::this_thread::sleep_for(std::chrono::milliseconds(250))) {
-    http::Response response = router.ask({.method = "GET", .path = target});
-    if (response.status != 503 || std::chrono::steady_clock::now() >= end) return response;
-  }
-}
-
 int print_lines(tools::Arguments arguments) {
-  const tools::Options options = transfer_options(export_syntax(), arguments);
+  const tools::Options options = export_options(arguments);
+  const tools::OwnConnection connection(options);
   const std::int64_t most = options.number<std::int64_t>("max-records").value_or(INT64_MAX);
   if (most < 1) options.refuse("--max-records must be at least 1.");
-  const std::string target = export_target(options);
-  ForeignCluster cluster(options, "barnabas-export", std::chrono::seconds(10));
+  const std::string target = export_target(options, connection.named_registry().has_value());
+  ForeignCluster cluster(connection, "barnabas-export");
   std::int64_t count = 0, undecoded = 0, without_schemas = 0;
   std::optional<std::string> cursor = "0-0", decoding_error, hidden;
   while (cursor && count < most) {
     const http::Response page =
-        ask_with_retries(cluster.router(), concat(target, "&limit=", most - count, "&cursor=", *cursor));
+        cluster.get_patiently(concat(target, "&limit=", most - count, "&cursor=", *cursor));
     std::string failure = page.status == 200 ? "" : reason_of(page);
     if (failure.empty() && (std::fwrite(page.body.data(), 1, page.body.size(), stdout) < page.body.size() ||
                             std::fflush(stdout) != 0))
@@ -190,7 +182,7 @@ int print_lines(tools::Arguments arguments) {
     replace_progress(concat(counted(without_schemas, "record"),
                             " may have a schema that the export cannot read, so an import into another "
                             "cluster will need --keep-schema-ids.",
-                            options.has("schema-registry") ? "" : " Pass --schema-registry."));
+                            connection.named_registry() ? "" : " Pass --schema-registry."));
   const std::string warning = decoding_error ? " The filter saw only the bytes of some records: " +
                                                    http::percent_decode(*decoding_error).value_or("")
                                              : "";
@@ -349,7 +341,7 @@ class ImportPass {
 };
 
 int write_lines(tools::Arguments arguments) {
-  const tools::Options options = transfer_options(import_syntax(), arguments);
+  const tools::Options options = import_options(arguments);
   // It stays open until the process ends.
   const int input =
       options.has("input") ? ::open(options.value("input").c_str(), O_RDONLY | O_CLOEXEC) : STDIN_FILENO;
@@ -358,7 +350,7 @@ int write_lines(tools::Arguments arguments) {
                         concat("The input cannot be opened: ", std::generic_category().message(errno), "."));
   StopSignals signals;
   signals.started();
-  ForeignCluster cluster(options, "barnabas-import", std::chrono::seconds(10));
+  ForeignCluster cluster(tools::OwnConnection(options), "barnabas-import");
   ImportPass pass(options, cluster.router(), options.has("dry-run"));
   std::thread watcher([&] {
     if (signals.wait()) pass.interrupt();

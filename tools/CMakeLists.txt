@@ -1,2 +1,2 @@
 barnabas_folder(NAME tools NEEDS client client_registry security network protocol storage records common PkgConfig::RE2
-                                 controller_planner nlohmann_json::nlohmann_json)
+                                 controller_planner services nlohmann_json::nlohmann_json)

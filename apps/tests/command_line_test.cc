@@ -107,7 +107,7 @@ TEST(Program, SuggestsASimilarName) {
 }
 
 TEST(Program, RowsOfNounsHaveAllVerbs) {
-  for (const char* noun : {"topic", "group", "nodes"}) {
+  for (const char* noun : {"topic", "group", "schema", "wait", "nodes"}) {
     std::string known;
     ASSERT_TRUE(RE2::PartialMatch(run_words({noun, "x"}).output, "Known verbs: ([^.]*)", &known));
     EXPECT_THAT(split(trim(run_words({"complete", noun, ""}).output), '\n'),
@@ -126,7 +126,9 @@ class CommandTest : public testing::TestWithParam<std::string> {
   // The first words of a command line. Without its option, `cluster` would be Kafka's tool.
   std::vector<std::string> line(std::vector<std::string> rest) const {
     if (GetParam() == "cluster") rest.insert(rest.begin(), "--nodes=1");
-    if (GetParam() == "topic" || GetParam() == "group") rest.insert(rest.begin(), "list");
+    if (GetParam() == "topic" || GetParam() == "group" || GetParam() == "schema")
+      rest.insert(rest.begin(), "list");
+    if (GetParam() == "wait") rest.insert(rest.begin(), "records");
     if (GetParam() == "nodes") rest.insert(rest.begin(), "rebalance");
     rest.insert(rest.begin(), GetParam());
     return rest;
@@ -155,9 +157,16 @@ TEST_P(CommandTest, AcceptsItsOptionsButNoAbbreviation) {
 }
 
 TEST_P(CommandTest, TakesARegistryIfItReadsRecords) {
+  const std::set<std::string> readers{"proxy",   "rest-proxy", "console", "export", "import", "produce",
+                                      "consume", "tail",       "schema",  "wait",   "seed"};
   EXPECT_EQ(refusal_of(line({"--schema-registry=x", "--unheard-of"})).contains("unheard-of"),
-            GetParam() == "proxy" || GetParam() == "rest-proxy" || GetParam() == "console" ||
-                GetParam() == "export" || GetParam() == "import");
+            readers.contains(GetParam()));
+}
+
+TEST_P(CommandTest, TakesTheShortOptionForBrokers) {
+  const std::set<std::string> without_brokers{"server", "cluster", "storage"};
+  EXPECT_EQ(refusal_of(line({"-b", "x", "--unheard-of"})).contains("unheard-of"),
+            !without_brokers.contains(GetParam()));
 }
 
 std::vector<std::string> commands_with_arguments() {

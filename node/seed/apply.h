@@ -33,6 +33,8 @@ class Seeding {
   // Call it once. Blocks until all that can be applied now is committed. The error names what cannot be
   // applied.
   Result<void, std::string> start();
+  // Whether start() has left a part to the thread.
+  bool has_postponed() const { return has_started_; }
 
  private:
   using Step = services::Outcome<void>;

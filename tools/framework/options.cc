@@ -62,6 +62,8 @@ std::string help_text(const Syntax& syntax) {
   for (const Option& option : syntax.options) {
     if (option.help.empty()) continue;
     out += concat("  --", option.name);
+    if (syntax.is_own && !option.alias.empty())
+      out += concat(option.alias.size() == 1 ? ", -" : ", --", option.alias);
     if (!option.value.empty())
       out += option.value_optional ? concat(" [", option.value, "]") : concat(" <", option.value, ">");
     append_wrapped(out, option.help, 10);

@@ -12,7 +12,6 @@
 #include "common/strings/name_hint.h"
 #include "security/sasl/message.h"
 #include "tools/framework/print.h"
-#include "tools/rpk/own_connection.h"
 #include "tools/rpk/profiles.h"
 
 namespace barnabas::tools::rpk {
@@ -38,13 +37,6 @@ constexpr OlderName kOlderNames[] = {{"brokers", "brokers", "REDPANDA_BROKERS"},
                                      {"admin.tls.enabled", "admin-api-tls-enabled"},
                                      {"admin.tls.ca", "admin-api-tls-truststore"},
                                      {"profile", "profile"}};
-
-std::string own_variable(const std::string& key) {
-  std::string name = "BARNABAS_" + upper_case(key);
-  std::ranges::replace(name, '-', '_');
-  const char* const text = std::getenv(name.c_str());
-  return text == nullptr ? "" : text;
-}
 
 struct Flag {
   std::string name;
@@ -97,8 +89,12 @@ Call::Call(Arguments words, std::string_view flags, Dialect dialect) : dialect_(
       refuse(concat("flag needs an argument: ", word));
   }
   if (is_own()) {
-    if (const std::string path = option("command-config"); !path.empty())
-      command_config_ = read_command_config(path);
+    const auto given = [this](std::string_view flag) {
+      return has(flag) ? std::optional(joined(items(flag))) : std::nullopt;
+    };
+    if (!has("help"))
+      own_.emplace(OwnConnection::Given{given(kBrokers.name), given(kCommandConfig.name),
+                                        given(kSchemaRegistry.name)});
     return;
   }
   // Older versions name the user with a flag.
@@ -147,7 +143,6 @@ std::string Call::take(const std::string& flag) {
 }
 
 std::string Call::option(const std::string& key) const {
-  if (is_own()) return has(key) ? joined(items(key)) : own_variable(key);
   const auto* found = std::ranges::find(kOlderNames, key, &OlderName::key);
   const OlderName older = found == std::end(kOlderNames) ? OlderName() : *found;
   if (flags_.contains(older.flag)) return joined(values(older.flag));
@@ -179,7 +174,11 @@ Properties Call::tls(const std::string& prefix) const {
 }
 
 Properties Call::connection() const {
-  if (is_own()) return own_connection(*this);
+  if (is_own()) {
+    Properties all = own().cluster();
+    if (find_property(all, "client.id") == nullptr) all.emplace_back("client.id", "barnabas-command");
+    return all;
+  }
   std::vector<std::string> brokers = split(option("brokers"), ',');
   // Commands of Redpanda's admin API name only that API's address.
   if (brokers.empty()) {

@@ -1,4 +1,4 @@
-// One call of rpk, `barnabas topic`, `group` or `nodes`, and the commands.
+// One call of rpk or of one of our own verbs, and the commands.
 #pragma once
 
 #include <map>
@@ -10,6 +10,7 @@
 #include "common/encoding/json.h"
 #include "common/function_ref.h"
 #include "tools/admin/client.h"
+#include "tools/admin/own_connection.h"
 #include "tools/admin/settings.h"
 
 namespace barnabas::tools::rpk {
@@ -17,8 +18,8 @@ namespace barnabas::tools::rpk {
 // Ends the call with this message and exit code 1.
 [[noreturn]] void refuse(std::string_view message);
 
-// kOwn is that of `barnabas topic`, `group` and `nodes`. It has other defaults, and ignores rpk's profiles
-// and variables, which may name another cluster.
+// kOwn is that of our own verbs, such as `barnabas topic list`. It has other defaults, and ignores rpk's
+// profiles and variables, which may name another cluster.
 enum class Dialect : std::uint8_t { kRpk, kOwn };
 
 // "-k" for a letter, and "--key" for a longer name.
@@ -54,16 +55,15 @@ class Call {
   // Kafka's ssl.* settings for the options with this prefix: "", "admin." or "registry.". None without TLS.
   Properties tls(const std::string& prefix) const;
   // An option of -X, also from its older flag, a variable or the profile; empty if it is not set.
-  // In our own dialect: the flag, or else a variable such as BARNABAS_BROKERS for "brokers".
   std::string option(const std::string& key) const;
-  // The content of --command-config, which is read once because it may be a pipe.
-  const Properties& command_config() const { return command_config_; }
+  // Only in our own dialect.
+  const OwnConnection& own() const { return own_.value(); }
   // Returns the value, which no longer counts as an option.
   std::string take(const std::string& flag);
 
  private:
   Dialect dialect_;
-  Properties command_config_;
+  std::optional<OwnConnection> own_;
   std::map<std::string, std::string> profile_;
   std::multimap<std::string, std::string, std::less<>> flags_;
   std::vector<std::string> arguments_;
@@ -99,7 +99,10 @@ int user_list(const Call& call);
 int user_delete(const Call& call);
 int profile_create(const Call& call);
 int profile_use(const Call& call);
+int schema_list(const Call& call);
+int schema_show(const Call& call);
 int schema_create(const Call& call);
+int schema_check(const Call& call);
 int cluster_info(const Call& call);
 int cluster_health(const Call& call);
 int set_property(const Call& call);
@@ -123,5 +126,10 @@ int topic_describe(const Call& call);
 int topic_alter_config(const Call& call);
 int topic_produce(const Call& call);
 int topic_consume(const Call& call);
+int topic_resend(const Call& call);
+int wait_ready(const Call& call);
+int wait_assigned(const Call& call);
+int wait_caught_up(const Call& call);
+int wait_records(const Call& call);
 
 }  // namespace barnabas::tools::rpk

@@ -7,6 +7,7 @@
 #include "tools/console/subscription.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/ranges.h"
+#include "tools/rpk/record_filter.h"
 #include "tools/rpk/record_text.h"
 
 namespace barnabas::tools::rpk {
@@ -34,7 +35,7 @@ std::string end_of_offsets(const Call& call) {
 }
 
 // rpk waits for offsets that do not exist yet.
-Ranges chosen_ranges(const Call& call) {
+Ranges chosen_ranges(const Call& call, std::optional<std::int64_t> since_ms) {
   Ranges ranges = stored_ranges(call, false);
   const std::string range = call.value("offset"), to = end_of_offsets(call);
   for (auto& [partition, first] : ranges.first) {
@@ -42,6 +43,14 @@ Ranges chosen_ranges(const Call& call) {
                        most = call.is_own() ? end : INT64_MAX;
     first = std::min(offset_in(range.substr(0, range.find(':')), start, end), most);
     ranges.end[partition] = to.empty() ? end : std::min(offset_in(to, start, end), most);
+  }
+  if (!since_ms) return ranges;
+  std::vector<TopicPartition> partitions;
+  for (const auto& [partition, first] : ranges.first) partitions.push_back(partition);
+  AdminClient admin(call.admin());
+  for (const auto& [partition, offset] : require_offsets(admin, partitions, *since_ms)) {
+    const std::int64_t end = ranges.end.at(partition);
+    ranges.first[partition] = std::max(ranges.first.at(partition), offset < 0 ? end : std::min(offset, end));
   }
   return ranges;
 }
@@ -69,26 +78,34 @@ void check_reading(const Call& call) {
   if (call.number<std::int64_t>("num", 1) < 1) refuse("--num must be at least 1");
   if (const auto last = call.number<std::size_t>("last", 1); last < 1 || last > kMaxLastRecords)
     refuse(concat("--last must be from 1 to ", kMaxLastRecords, "; --offset -N has no limit"));
-  if (call.has("last") && (call.has("group") || call.has("num"))) refuse("--last takes no --group or --num");
+  if (call.has("last") && (call.has("group") || call.has("num")))
+    refuse("--last and tail take no --group or --num; -l N chooses how many records");
   if (call.has("read-committed") && call.has("read-uncommitted"))
     refuse("give either --read-committed or --read-uncommitted");
   if (call.has("json") && call.has("format")) refuse("give either --json or --format");
+  if (call.has("format") && (call.has("headers") || call.has("key-separator")))
+    refuse("--format has %h and %k in place of --headers and --key-separator");
+  if (call.has("group") && (call.has("where") || call.has("text") || call.has("since") || call.has("until")))
+    refuse("--group takes no filter and no time, because it would commit records that are not printed");
+  if (call.has("follow") && call.has("until")) refuse("--follow takes no --until");
   if (call.has("follow") && !end_of_offsets(call).empty()) refuse("--follow takes no end in --offset");
 }
 
-std::string last_records_text(Consumer& consumer, const Ranges& ranges, std::size_t count, RecordText& text) {
-  const std::vector<RecordPlace> places = find_last_records(consumer, ranges, count);
+std::string last_records_text(Consumer& consumer, const Ranges& ranges, std::size_t count,
+                              RecordFilter& filter, RecordText& text) {
+  const std::vector<RecordPlace> places = find_last_records(
+      consumer, ranges, count, [&filter](const ReceivedRecord& one) { return filter.matches(one); });
   Ranges needed;
+  std::map<RecordPlace, std::string> texts;
   for (const auto& [partition, offset] : places) {
     needed.first.try_emplace(partition, offset);
     needed.end[partition] = offset + 1;
+    texts[{partition, offset}];
   }
-  std::map<RecordPlace, std::string> texts;
   std::size_t bytes = 0;
   read_ranges(consumer, needed, [&](const ReceivedRecord& one) {
-    std::string& line = texts[{{std::string(one.topic), one.partition}, one.offset}];
-    line = text.of(one);
-    bytes += line.size();
+    const auto line = texts.find({{std::string(one.topic), one.partition}, one.offset});
+    if (line != texts.end()) bytes += (line->second = text.of(one)).size();
     return bytes <= kMaxLastBytes;
   });
   if (bytes > kMaxLastBytes)
@@ -96,6 +113,17 @@ std::string last_records_text(Consumer& consumer, const Ranges& ranges, std::siz
   std::string all;
   for (const RecordPlace& place : places) all += std::exchange(texts[place], {});
   return all;
+}
+
+void begin_following(const Call& call, Consumer& consumer, const Positions& first,
+                     std::optional<Subscription>& subscription) {
+  const std::string group = call.value("group");
+  if (group.empty()) return consumer.assign(first);
+  const AdminSettings& connection = consumer.settings().connection;
+  subscription.emplace(connection,
+                       SubscriptionSettings{.topic = call.arguments().front(),
+                                            .filter = {},
+                                            .group = group_settings(group, connection, call.connection())});
 }
 
 }  // namespace
@@ -106,11 +134,12 @@ int topic_consume(const Call& call) {
   const auto most = call.number<std::int64_t>("num", 0);
   const bool has_end = !end_of_offsets(call).empty();
   RecordText text(call);
+  RecordFilter filter(call);
   const bool ends = call.is_own() && group.empty() && !call.has("follow");
   ConsumerSettings settings = reader_settings(call);
   if (ends) settings.reset = std::nullopt;  // a reset would leave a hole in the output
   Consumer consumer(std::move(settings));
-  Ranges ranges = chosen_ranges(call);
+  Ranges ranges = chosen_ranges(call, filter.since_ms());
   const Positions whole_end = ranges.end;
   const std::chrono::milliseconds patience = consumer.settings().connection.api_timeout;
   bool is_settled = !call.is_own() || !consumer.settings().committed_only ||
@@ -118,7 +147,7 @@ int topic_consume(const Call& call) {
   catch_stop_signals();
   RecordOutput output;
   if (call.has("last")) {
-    output.text() = last_records_text(consumer, ranges, call.number<std::size_t>("last", 1), text);
+    output.text() = last_records_text(consumer, ranges, call.number<std::size_t>("last", 1), filter, text);
     ranges.first = ranges.end;
   }
   std::int64_t count = 0;
@@ -126,6 +155,7 @@ int topic_consume(const Call& call) {
   const auto wants_more = [&] { return can_print && stop_signal() == 0 && (most <= 0 || count < most); };
   const auto show = [&](const ReceivedRecord& one) {
     if (has_end && one.offset >= ranges.end.at({std::string(one.topic), one.partition})) return true;
+    if (!filter.matches(one)) return wants_more();
     output.text() += text.of(one);
     can_print = output.flush_if_large();
     ++count;
@@ -150,18 +180,10 @@ int topic_consume(const Call& call) {
       refuse(
           "open transactions hide the last records; --follow waits for them, and --read-uncommitted prints "
           "them");
-    return text.has_failed() ? 1 : stop_code();
+    return text.has_failed() || filter.has_failed() ? 1 : stop_code();
   }
   std::optional<Subscription> subscription;
-  if (group.empty()) {
-    consumer.assign(ranges.first);
-  } else {
-    const AdminSettings& connection = consumer.settings().connection;
-    subscription.emplace(connection,
-                         SubscriptionSettings{.topic = call.arguments().front(),
-                                              .filter = {},
-                                              .group = group_settings(group, connection, call.connection())});
-  }
+  begin_following(call, consumer, ranges.first, subscription);
   const auto is_reached = [&consumer](const auto& end) {
     return consumer.positions().at(end.first) >= end.second;
   };
@@ -171,7 +193,7 @@ int topic_consume(const Call& call) {
     if (!can_print || !output.flush()) return 1;
   }
   if (subscription) subscription->finish(consumer);
-  return text.has_failed() ? 1 : 0;
+  return text.has_failed() || filter.has_failed() ? 1 : 0;
 }
 
 }  // namespace barnabas::tools::rpk

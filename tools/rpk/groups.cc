@@ -91,45 +91,6 @@ void print_group(const Call& call, AdminClient& admin, const std::string& name) 
   print_columns(rows);
 }
 
-// The number of digits tells seconds, milliseconds and nanoseconds apart.
-std::int64_t seek_time(const std::string& to) {
-  if (to == "start") return kEarliest;
-  if (to == "end") return kLatest;
-  const std::int64_t number = parse_number<std::int64_t>(to).value_or(-1);
-  if (number < 0 || (to.size() != 10 && to.size() != 13 && to.size() != 19))
-    refuse("--to must be start, end, or a Unix time of 10, 13 or 19 digits");
-  return to.size() == 10 ? number * 1000 : to.size() == 13 ? number : number / 1'000'000;
-}
-
-CommittedOffsets sought_offsets(const Call& call, AdminClient& admin, const CommittedOffsets& before) {
-  std::vector<std::string> topics = call.items("topics");
-  CommittedOffsets wanted;
-  if (const std::string other = call.value("to-group"); !other.empty()) {
-    for (const auto& one : admin.call(client::fetch_offsets({other})))
-      if (topics.empty() || std::ranges::count(topics, one.first.topic) > 0) wanted.insert(one);
-    for (const std::string& topic : topics)
-      if (const auto first = wanted.lower_bound({topic, 0});
-          first == wanted.end() || first->first.topic != topic)
-        refuse(concat("the group ", other, " has no offsets in ", topic));
-    return wanted;
-  }
-  const std::int64_t time = seek_time(call.value("to"));
-  std::set<std::string> known;
-  for (const auto& [partition, offset] : before) known.insert(partition.topic);
-  if (topics.empty()) topics.assign(known.begin(), known.end());
-  if (topics.empty()) return wanted;
-  std::vector<TopicPartition> partitions;
-  for (const Topic& topic : describe_topics(admin, topics)) {
-    if (!known.contains(topic.name) && !call.is_on("allow-new-topics"))
-      refuse(concat("the group has no offsets in ", topic.name, "; add --allow-new-topics"));
-    for (const Partition& one : topic.partitions) partitions.push_back({topic.name, one.index});
-  }
-  const auto ends = require_offsets(admin, partitions, kLatest);
-  for (const auto& [partition, offset] : require_offsets(admin, partitions, time))
-    wanted[partition].offset = offset < 0 ? ends.at(partition) : offset;
-  return wanted;
-}
-
 }  // namespace
 
 int group_list(const Call& call) {
@@ -168,27 +129,6 @@ int group_describe(const Call& call) {
     if (&name != &call.arguments().front()) print("\n");
     print_group(call, admin, name);
   }
-  return 0;
-}
-
-int group_seek(const Call& call) {
-  if (call.value("to").empty() == call.value("to-group").empty()) refuse("give either --to or --to-group");
-  AdminClient admin(call.admin());
-  const std::string& group = call.arguments().front();
-  CommittedOffsets before = admin.call(client::fetch_offsets({group}));
-  const CommittedOffsets wanted = sought_offsets(call, admin, before);
-  if (wanted.empty())
-    refuse(concat("the group ", call.value("to-group", group), " has no offsets",
-                  call.has("to") ? "; add --topics and --allow-new-topics" : " to copy"));
-  const auto done = admin.attempt(client::commit_offsets({group}, wanted));
-  if (!done && done.error().code == protocol::ErrorCode::kUnknownMemberId)
-    refuse("the group has members; stop them first");
-  value_of(done);
-  std::vector<Row> rows{{"TOPIC", "PARTITION", "PRIOR-OFFSET", "CURRENT-OFFSET"}};
-  for (const auto& [partition, now] : wanted)
-    rows.push_back(
-        {partition.topic, concat(partition.partition), concat(before[partition].offset), concat(now.offset)});
-  print_rows(call, rows, 1);
   return 0;
 }
 

@@ -1,4 +1,4 @@
-// rpk's requests to the admin API and the schema registry.
+// Requests to the schema registry, and those of rpk to the admin API.
 #pragma once
 
 #include <nlohmann/json.hpp>

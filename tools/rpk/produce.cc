@@ -7,15 +7,14 @@
 #include "tools/console/line_reader.h"
 #include "tools/console/schema_records.h"
 #include "tools/framework/print.h"
-#include "tools/rpk/own_connection.h"
 #include "tools/rpk/ranges.h"
 #include "tools/rpk/record_format.h"
+#include "tools/rpk/topic_schemas.h"
 
 namespace barnabas::tools::rpk {
 namespace {
 
-constexpr std::size_t kSampledPartitions = 32;
-constexpr std::int64_t kSampledOffsets = 50;  // at the end of each of them
+constexpr std::int64_t kSampledOffsets = 50;  // at the end of each partition
 
 // `format` is that of a line without its end.
 void parse_line(std::string_view line, const Format& format, OutgoingRecord& record) {
@@ -73,18 +72,8 @@ ProducerSettings writer_settings(const Call& call) {
 }
 
 client::KeySamples recent_keys(const Call& call) {
-  const Ranges stored = stored_ranges(call, false, /*skips_offline=*/true);
-  Ranges recent;
-  for (const auto& [partition, end] : stored.end) {
-    if (end == stored.first.at(partition) || recent.end.size() == kSampledPartitions) continue;
-    recent.first[partition] = std::max(end - kSampledOffsets, stored.first.at(partition));
-    recent.end[partition] = end;
-  }
-  ConsumerSettings settings = reader_settings(call);
-  settings.committed_only = false;
-  Consumer consumer(std::move(settings));
   client::KeySamples samples;
-  read_ranges(consumer, recent, [&samples](const ReceivedRecord& one) {
+  read_recent(call, kSampledOffsets, [&samples](const ReceivedRecord& one) {
     if (one.record->key) samples.emplace(as_text(*one.record->key), one.partition);
     return true;
   });
@@ -121,10 +110,13 @@ client::KeyHash choose_key_hash(const Call& call, const Topic& topic) {
   return hash;
 }
 
-// The latest schema of the subject decides the format.
-std::optional<SchemaEncoder> encoder_for(const Call& call, std::string_view flag, const std::string& part) {
-  if (!call.has(flag)) return std::nullopt;
-  return SchemaEncoder(serde::Format::kAvro, own_registry(call), call.arguments().front(), part);
+void encode_part(const std::optional<SchemaEncoder>& encoder, std::optional<std::string>& text,
+                 std::string_view part, std::int64_t line) {
+  try {
+    if (encoder && text) text = encoder->encode(*text);
+  } catch (const Failure& failure) {
+    refuse(concat("the ", part, " in line ", line, " is not JSON that fits the schema. ", failure.message()));
+  }
 }
 
 }  // namespace
@@ -141,7 +133,7 @@ int topic_produce(const Call& call) {
       refuse(concat("--partition must be from 0 to ", partitions - 1));
     common.key_hash = choose_key_hash(call, found);
   }
-  const auto keys = encoder_for(call, "key-schema", "key"), values = encoder_for(call, "schema", "value");
+  const TopicSchemas schemas = call.is_own() ? choose_schemas(call) : TopicSchemas();
   catch_stop_signals();
   int code = 0;  // both are read after flush()
   std::int64_t written = 0;
@@ -162,12 +154,13 @@ int topic_produce(const Call& call) {
   };
   LineSource lines(STDIN_FILENO);
   try {
+    std::int64_t number = 0;
     while (const auto line = call.is_own() ? lines.next_text() : lines.next()) {
       OutgoingRecord record = common;
       parse_line(*line, input, record);
       if (record.value == "" && call.is_on("tombstone")) record.value.reset();
-      if (keys && record.key) record.key = keys->encode(*record.key);
-      if (values && record.value) record.value = values->encode(*record.value);
+      encode_part(schemas.keys, record.key, "key", ++number);
+      encode_part(schemas.values, record.value, "value", number);
       producer.add(record);
     }
   } catch (...) {

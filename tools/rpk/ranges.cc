@@ -60,7 +60,23 @@ void read_ranges(Consumer& consumer, const Ranges& ranges, client::SeeRecord see
   }
 }
 
-std::vector<RecordPlace> find_last_records(Consumer& consumer, const Ranges& ranges, std::size_t count) {
+void read_recent(const Call& call, std::int64_t offsets, client::SeeRecord see) {
+  constexpr std::size_t kMaxPartitions = 32;
+  const Ranges stored = stored_ranges(call, false, /*skips_offline=*/true);
+  Ranges recent;
+  for (const auto& [partition, end] : stored.end) {
+    if (end == stored.first.at(partition) || recent.end.size() == kMaxPartitions) continue;
+    recent.first[partition] = std::max(end - offsets, stored.first.at(partition));
+    recent.end[partition] = end;
+  }
+  ConsumerSettings settings = reader_settings(call);
+  settings.committed_only = false;
+  Consumer consumer(std::move(settings));
+  read_ranges(consumer, recent, see);
+}
+
+std::vector<RecordPlace> find_last_records(Consumer& consumer, const Ranges& ranges, std::size_t count,
+                                           FunctionRef<bool(const ReceivedRecord&)> matches) {
   std::map<TopicPartition, std::map<std::int64_t, std::int64_t>> times;  // by offset
   // Compaction and transactions leave offsets without records, so growing windows move toward the start.
   Positions unread = ranges.end;
@@ -70,6 +86,7 @@ std::vector<RecordPlace> find_last_records(Consumer& consumer, const Ranges& ran
     for (auto& [partition, offset] : window.first)
       offset = std::max(offset - width, ranges.first.at(partition));
     read_ranges(consumer, window, [&](const ReceivedRecord& one) {
+      if (!matches(one)) return true;
       auto& found = times[{std::string(one.topic), one.partition}];
       found[one.offset] = one.timestamp;
       if (found.size() > count) found.erase(found.begin());

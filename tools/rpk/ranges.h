@@ -23,9 +23,14 @@ ConsumerSettings reader_settings(const Call& call);
 // Passes on the records until `see` or a signal stops that. Throws Failure if the cluster sends nothing for
 // default.api.timeout.ms.
 void read_ranges(Consumer& consumer, const Ranges& ranges, client::SeeRecord see);
+// Passes on the last `offsets` offsets of up to 32 partitions that have a leader, also those of open and
+// aborted transactions.
+void read_recent(const Call& call, std::int64_t offsets, client::SeeRecord see);
 
 using RecordPlace = std::pair<TopicPartition, std::int64_t>;
-// The last `count` records, the oldest first. Timestamps decide between partitions, and offsets within each.
-std::vector<RecordPlace> find_last_records(Consumer& consumer, const Ranges& ranges, std::size_t count);
+// The last `count` records that match, the oldest first. Timestamps decide between partitions, and offsets
+// within each.
+std::vector<RecordPlace> find_last_records(Consumer& consumer, const Ranges& ranges, std::size_t count,
+                                           FunctionRef<bool(const ReceivedRecord&)> matches);
 
 }  // namespace barnabas::tools::rpk

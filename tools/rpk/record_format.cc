@@ -37,6 +37,7 @@ std::string formatted(const Format& format, const Fields& fields) {
     if (field == 't') out += fields.topic;
     if (field == 'k') out += fields.key;
     if (field == 'v') out += fields.value;
+    if (field == 'h') out += fields.headers;
     if (field == 'p') out += concat(fields.partition);
     if (field == 'o') out += concat(fields.offset);
     if (field == 'd') out += concat(fields.timestamp);

@@ -22,6 +22,7 @@ struct Fields {
   std::string_view topic, key, value;
   std::int32_t partition = 0;
   std::int64_t offset = 0, timestamp = 0;
+  std::string_view headers = {};
 };
 
 std::string formatted(const Format& format, const Fields& fields);

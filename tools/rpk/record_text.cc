@@ -7,7 +7,6 @@
 #include "common/encoding/base64.h"
 #include "common/encoding/text_encoding.h"
 #include "tools/framework/print.h"
-#include "tools/rpk/own_connection.h"
 
 namespace barnabas::tools::rpk {
 namespace {
@@ -27,6 +26,28 @@ std::string rpk_json(const Call& call, const Fields& fields, const records::Reco
   json["offset"] = fields.offset;
   const int indent = call.value("pretty-print") == "false" ? -1 : 2;
   return json::print_indented(json, indent) + "\n";
+}
+
+Format output_format(const Call& call) {
+  if (call.has("format")) return parse_format(call.value("format"), call.is_own() ? "tkvpodh" : "tkvpod");
+  Format format(1);
+  if (call.has("headers")) format.push_back({'h', "\t"});
+  if (call.has("key-separator"))
+    format.push_back({'k', parse_format(call.value("key-separator"), "").front().text});
+  format.push_back({'v', "\n"});
+  return format;
+}
+
+// Headers often have binary numbers and stack traces, which must not break the record's line.
+std::string headers_text(const records::RecordView& record) {
+  std::string all;
+  record.headers.for_each([&all](const records::HeaderView& header) {
+    all += concat(all.empty() ? "" : ",", header.key, "=", header.value ? as_text(*header.value) : "null");
+  });
+  std::string line;
+  for (const char letter : for_terminal(all))
+    line += letter == '\n' ? "\\n" : letter == '\t' ? "\\t" : std::string(1, letter);
+  return line;
 }
 
 // Sets the members NAME and NAME_format.
@@ -52,8 +73,8 @@ RecordText::RecordText(const Call& call)
     : call_(call),
       is_json_(call.has("json") || call.value("format", call.is_own() ? "" : "json") == "json"),
       is_for_terminal_(call.is_own() && ::isatty(STDOUT_FILENO) != 0),
-      format_(parse_format(call.value("format", "%v\n"), "tkvpod")) {
-  if (call.is_own() && !call.has("raw")) decoder_.emplace(own_registry(call));
+      format_(output_format(call)) {
+  if (call.is_own() && !call.has("raw")) decoder_.emplace(call.own().registry());
 }
 
 std::string RecordText::of(const client::ReceivedRecord& received) {
@@ -63,8 +84,12 @@ std::string RecordText::of(const client::ReceivedRecord& received) {
     const std::string text = content_of(received, field == 'k').text.value_or(call_.is_own() ? "null" : "");
     return is_for_terminal_ ? for_terminal(text) : text;
   };
-  const std::string key = text_of('k'), value = text_of('v');
-  const Fields fields{received.topic, key, value, received.partition, received.offset, received.timestamp};
+  const std::string key = text_of('k'), value = text_of('v'),
+                    headers = std::ranges::count(format_, 'h', &Part::field) > 0
+                                  ? headers_text(*received.record)
+                                  : "";
+  const Fields fields{received.topic,     key,    value, received.partition, received.offset,
+                      received.timestamp, headers};
   return is_json_ ? rpk_json(call_, fields, *received.record) : formatted(format_, fields);
 }
 

@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "apps/container/consoles/inputs.h"
-#include "apps/foreign_cluster.h"
 #include "apps/passwords.h"
 #include "apps/stop_signals.h"
 #include "client/registry/registry_client.h"
@@ -27,6 +26,7 @@
 #include "services/admin/api.h"
 #include "services/admin/cluster/sampling/watch.h"
 #include "services/console/routes.h"
+#include "tools/admin/foreign_cluster.h"
 #include "tools/admin/settings.h"
 #include "tools/framework/failure.h"
 
@@ -227,8 +227,8 @@ class Site {
   }
 
   const Settings& settings_;
-  std::deque<ForeignCluster> clusters_;  // in the order of the settings
-  std::deque<std::string> paths_;        // routes have only views
+  std::deque<tools::ForeignCluster> clusters_;  // in the order of the settings
+  std::deque<std::string> paths_;               // routes have only views
   http::Router all_, probes_;
 };
 

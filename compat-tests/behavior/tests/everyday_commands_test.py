@@ -188,7 +188,7 @@ def test_values_are_encoded_and_decoded_by_schema(broker):
     assert "Wrote 1 record to orders." in errors("topic produce orders -s -p0", '{"id": 7}\n{"id": []}\n')
     assert output("topic consume orders") == '{"id":7}\n'
     assert output("topic consume orders --raw") == "\0\0\0\0\x01\x02\x0e\n"
-    output("topic produce orders -p0", "\0\0\0\0\x63x\n" * 2)
+    output("topic produce orders -p0 --raw", "\0\0\0\0\x63x\n" * 2)
     done = subprocess.run([PROGRAM, "topic", "consume", "orders", "--json"], capture_output=True, check=False)
     found = map(json.loads, done.stdout.splitlines())
     assert [(one["value_format"], "value_error" in one) for one in found] == [
@@ -200,7 +200,7 @@ def test_protobuf_without_a_prefix_is_decoded(broker):
     schema = {"schemaType": "PROTOBUF", "schema": 'syntax = "proto3"; message Order { int32 id = 1; }'}
     url = f"{broker.settings[REGISTRY]}/subjects/orders-value/versions"
     eventually("the schema is registered", lambda: call("POST", url, schema))
-    output("topic produce orders -p0", "\x08\x07\n\x10\x07\ntext\n")
+    output("topic produce orders -p0 --raw", "\x08\x07\n\x10\x07\ntext\n")
     assert output("topic consume orders") == '{"id":7}\n\x10\x07\ntext\n'
 
 

@@ -219,7 +219,7 @@ def test_a_page_says_when_it_is_out_of_date_and_continues_after_a_restart(new_se
 
 
 @pytest.mark.parametrize(("words", "message"), [
-    (["console", "--read-only"], "bootstrap-server"),
+    (["console", "--read-only", "-b", ""], "--brokers has an empty value"),
     (["console", "--bootstrap-server", "127.0.0.1:1", "--listen", "nonsense"], "cannot start"),
     (["doctor", "--patience", "0"], "from 1 to 3600"),
     (["doctor", "--watch", "3"], "need --bootstrap-server")])

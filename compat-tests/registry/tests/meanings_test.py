@@ -189,6 +189,8 @@ def test_protobuf_is_found_by_its_field_names_with_and_without_a_prefix(stage, n
     values = [framed(schema_id, bytes([0, 8, 7])), bytes([8, 7]), bytes([8, 7, 16, 1]), b'{"orderId":7}']
     write(service, name, [(None, value) for value in values])
     search = f"{service.endpoints[0]}/barnabas/v1/topics/{name}/records/search?where=order_id%3D7"
-    assert [(one["value"], one["value_schema"]) for one in call("GET", search)["data"]] == [
+    assert "Offset 2 of partition 0: The value is binary" in ask("GET", search)[1]["message"]
+    found = call("GET", f"{search}&allow_incomplete=true")["data"]
+    assert [(one["value"], one["value_schema"]) for one in found] == [
         ({"orderId": 7}, {"type": "PROTOBUF", "schema_id": schema_id}),
         ({"orderId": 7}, {"type": "PROTOBUF", "is_guessed": True})]

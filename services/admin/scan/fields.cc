@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/encoding/text_encoding.h"
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
 #include "serde/protobuf/message_names.h"
@@ -215,6 +216,10 @@ std::vector<const Json*> RecordFields::find(const FieldPath& path) {
   const std::optional<UsedSchema>& used = is_key ? record_.key_schema : record_.value_schema;
   const Json& whole = parsed(bytes, is_key ? key_ : value_);
   if (used && !used->error.empty()) decoding_error_ = used->error;
+  // Such content may have the field, as Protobuf without a prefix does.
+  if (!used && bytes && !path.steps.empty() && whole.is_string() && is_binary(as_text(*bytes)))
+    decoding_error_ =
+        concat("The ", is_key ? "key" : "value", " is binary, and no known schema or format fits it.");
   // An id such as 1.10, 12e3 or true only looks like JSON.
   if (bytes && !whole.is_structured() && !whole.is_string() && (!used || !used->error.empty()))
     add(trim(as_text(*bytes)));

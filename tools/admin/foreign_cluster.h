@@ -3,22 +3,26 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
 
 #include "client/registry/registry_client.h"
 #include "network/http/router.h"
 #include "services/admin/service.h"
 #include "tools/admin/client.h"
+#include "tools/admin/own_connection.h"
 
-namespace barnabas::apps {
+namespace barnabas::tools {
 
 // Created and destroyed by one thread. Stop a server that uses its router first.
 class ForeignCluster {
  public:
-  // `options` has --bootstrap-server and --command-config. Throws tools::Failure for invalid ones.
-  ForeignCluster(const tools::Options& options, std::string client_id,
-                 std::chrono::milliseconds history_interval);
+  // Uses a registry only if the connection names one. Throws Failure for invalid settings.
+  ForeignCluster(const OwnConnection& connection, std::string client_id,
+                 std::chrono::milliseconds history_interval = std::chrono::seconds(10));
   // `name` stands for the cluster's id in paths. `registry` may be empty.
-  ForeignCluster(const tools::AdminSettings& settings, std::string client_id,
+  ForeignCluster(const AdminSettings& settings, std::string client_id,
                  std::chrono::milliseconds history_interval, client::RegistryTransport registry,
                  std::string name);
   ~ForeignCluster();
@@ -26,12 +30,18 @@ class ForeignCluster {
 
   services::Service& service() { return *service_; }
   const http::Router& router() const { return router_; }
+  // Repeats a GET request for up to 30 s while it gets 503, as for a partition without a leader.
+  http::Response get_patiently(const std::string& target) const;
 
  private:
-  tools::AdminClient client_;
+  AdminClient client_;
   services::Workers workers_;
   const std::shared_ptr<services::Service> service_;
   const http::Router router_;
 };
 
-}  // namespace barnabas::apps
+// The message of a route's error.
+std::string reason_of(const http::Response& response);
+std::optional<std::string> header_of(const http::Response& response, std::string_view name);
+
+}  // namespace barnabas::tools

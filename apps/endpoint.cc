@@ -1,0 +1,49 @@
+#include "apps/endpoint.h"
+
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include "network/http/client.h"
+#include "security/tls/renewed_tls.h"
+#include "tools/admin/own_connection.h"
+
+namespace barnabas::apps {
+
+std::string endpoint_url(const tools::Options& options) {
+  return options.optional(kUrl.name).value_or(
+      tools::own_variable(kUrl.name).value_or("http://127.0.0.1:9080"));
+}
+
+bool asks_brokers(const tools::Options& options) {
+  const bool has_url = options.has(kUrl.name), has_brokers = tools::has_brokers_option(options);
+  if (has_url && has_brokers) options.refuse("Give either --url or --bootstrap-server.");
+  return has_brokers ||
+         (!has_url && !tools::own_variable(kUrl.name) && tools::own_variable(tools::kBrokers.name));
+}
+
+Result<http::Response, std::string> ask_endpoint(std::string url, std::string method,
+                                                 const std::string& target, std::string_view hint) {
+  if (url.ends_with('/')) url.pop_back();
+  if (!url.contains("://")) url.insert(0, "http://");
+  http::ClientRequest request{.url = url + target,
+                              .method = std::move(method),
+                              .timeout = std::chrono::seconds(30),
+                              .most_body_bytes = 16 << 20};
+  const auto token = tools::own_variable("token");
+  if (token) request.headers.emplace_back("Authorization", "Bearer " + *token);
+  const auto tls = security::RenewedTls::for_client([] {
+    return security::read_tls_settings([](std::string_view) { return std::optional<std::string>(); });
+  });
+  if (tls)
+    request.secure = [&tls](int socket, const std::string& host) { return (*tls)->connect(socket, host); };
+  auto response = http::fetch(std::move(request));
+  if (!response) return unexpected(concat(response.error(), hint));
+  if (response->status == 401)
+    return unexpected(
+        concat("The endpoint needs its token in the environment variable BARNABAS_TOKEN.",
+               token ? " It has refused this one; by default, each node has its own file admin.token." : ""));
+  return response;
+}
+
+}  // namespace barnabas::apps
