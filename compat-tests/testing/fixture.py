@@ -61,7 +61,7 @@ def example(name: str, page: str) -> str:
 
 def pytest_output(folder: Path, tests: str, image: str = "") -> str:
     """With an image, the package has no program."""
-    shutil.copytree(ROOT / "dev.d/packaging/python/barnabas", folder / "barnabas")
+    shutil.copytree(ROOT / "kits/python/barnabas", folder / "barnabas")
     if not image:
         (folder / "barnabas/bin").mkdir()
         (folder / "barnabas/bin/barnabas").symlink_to(PROGRAM.resolve())

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes the Python wheel, with the package in python/ and the program.
+"""Makes the Python wheel, with the package in kits/python and the program.
 
     wheel.py INSTALLATION OUT
 
@@ -13,7 +13,7 @@ import tomllib
 import zipfile
 from pathlib import Path
 
-SOURCES = Path(__file__).parent / "python"
+SOURCES = Path(__file__).resolve().parents[2] / "kits/python"
 MACHINES = {62: "x86_64", 183: "aarch64"}  # by e_machine of an ELF file
 GLIBC_MINOR_MIN = 35  # older systems lack the libstdc++ of g++ 12
 PROJECT = tomllib.loads((Path(__file__).resolve().parents[2] / "pyproject.toml").read_text())["project"]

@@ -1,14 +1,11 @@
-"""The Python wheel, and the examples of docs/testing.md."""
+"""The Python wheel, and what only its kit has."""
 import os
-import re
-import shutil
 import signal
 import subprocess
 import sys
 
 import pytest
 
-from harness import jvm
 from harness.broker import PROGRAM, ROOT, run
 from harness.waiting import wait
 from testing.fixture import example
@@ -82,42 +79,9 @@ def test_a_wrong_setting():
     with pytest.raises(barnabas.KafkaError, match="num.partitions"):
         barnabas.Kafka(settings={"num.partitions": "many"})
 """
-# Each test creates the same topic, which fails without a reset.
-JAVA = """
-import org.junit.jupiter.api.*;
-class OrdersTest extends KafkaTest {
-  @RepeatedTest(2) void creates() throws Exception {
-    Assertions.assertEquals(0, new ProcessBuilder("barnabas", "topics", "--bootstrap-server",
-        bootstrapServers, "--create", "--topic", "t").start().waitFor());
-  }
-}
-"""
-GO = """package orders
-import ("os/exec"; "testing")
-func TestCreates(t *testing.T) {
-    for i := 0; i < 2; i++ {
-        create := exec.Command("barnabas", "topics", "--bootstrap-server", cleanKafka(t), "--create",
-            "--topic", "t")
-        if err := create.Run(); err != nil { t.Fatal(err) }
-    }
-}
-"""
-NODE = """
-import { execFileSync } from "node:child_process";
-import { beforeEach, describe, it } from "node:test";
-import { kafka } from "./kafka.mjs";
-describe("orders", () => {
-  beforeEach(kafka.reset);
-  for (const name of ["first", "second"]) it(name, () => {
-    execFileSync("barnabas", ["topics", "--bootstrap-server", kafka.bootstrap_servers, "--create",
-      "--topic", "t"]);
-  });
-});
-"""
-JUNIT = "junit-platform-console-standalone"
 
 
-def copy_example(name, folder, page="docs/testing.md"):
+def copy_example(name, folder, page):
     (folder / name).write_text(example(name, page))
 
 
@@ -178,30 +142,3 @@ def test_pip_installs_the_last_commit(tmp_path):
     assert " passed" in run_in(tmp_path, sys.executable, "-m", "pytest", PYTHONPATH=str(site))
     commit = run("git", "-C", ROOT, "rev-parse", "HEAD")[:8]
     assert commit in run_in(tmp_path, site / "bin/barnabas", "--version", PYTHONPATH=str(site))
-
-
-def test_junit(tmp_path):
-    jvm.maven("org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy",
-              f"-Dartifact=org.junit.platform:{JUNIT}:1.11.4", f"-DoutputDirectory={tmp_path}")
-    jar = f"{JUNIT}-1.11.4.jar"
-    copy_example("KafkaTest.java", tmp_path)
-    (tmp_path / "OrdersTest.java").write_text(JAVA)
-    run_in(tmp_path, "javac", "-cp", jar, "KafkaTest.java", "OrdersTest.java")
-    output = run_in(tmp_path, *jvm.JAVA, "-jar", jar, "execute", "-cp", ".", "-c", "OrdersTest")
-    assert re.search(r"\b2 tests successful", output)
-
-
-def test_go(tmp_path):
-    copy_example("kafka_test.go", tmp_path)
-    (tmp_path / "orders_test.go").write_text(GO)
-    (tmp_path / "go.mod").write_text("module orders\n\ngo 1.19\n")
-    go = shutil.which("go", path=f"{ROOT}/build/go/bin:{os.environ['PATH']}")
-    assert "--- PASS: TestCreates" in run_in(tmp_path, go, "test", "-v", "-vet=off", CGO_ENABLED="0")
-
-
-def test_node(tmp_path):
-    copy_example("kafka.mjs", tmp_path)
-    (tmp_path / "orders.test.mjs").write_text(NODE)
-    assert "ok 2 - second" in run_in(tmp_path, "node", "--test-reporter=tap", "orders.test.mjs")
-    (tmp_path / "waits.mjs").write_text('import "./kafka.mjs"; console.log(); setTimeout(() => {}, 60000);')
-    leaves_nothing(tmp_path, ["node", "waits.mjs"], signal.SIGTERM)

@@ -13,7 +13,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Item, call: "pytest.CallInfo[None]") -> Generator[None, Any, None]:
+def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any]:
     """Adds to a failure what the clients have done since the test's setup began."""
     report = (yield).get_result()
     began = vars(item).setdefault("barnabas_began", call.start)

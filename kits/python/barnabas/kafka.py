@@ -10,14 +10,14 @@ import tempfile
 import time
 import warnings
 import weakref
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
 from pathlib import Path
 from typing import Any
-from urllib.parse import quote, urlencode, urlsplit
+from urllib.parse import quote, urlencode
 
 from barnabas.image import container_command
-from barnabas.program import PROGRAM, launch
+from barnabas.program import find_program, launch
 from barnabas.records import Record, content_for, record_of, to_base64
 
 START_SECONDS = 60
@@ -34,7 +34,8 @@ class KafkaError(Exception):
 
 def path_of(*segments: object, **query: object) -> str:
     path = "".join(f"/{quote(str(segment), safe='')}" for segment in segments)
-    return f"{path}?{urlencode(query, doseq=True)}" if query else path
+    given = {name: value for name, value in query.items() if value is not None}
+    return f"{path}?{urlencode(given, doseq=True)}" if given else path
 
 
 def timeline_line(entry: Mapping[str, Any]) -> str:
@@ -54,15 +55,17 @@ class Kafka:
     """
 
     def __init__(self, nodes: int = 1, settings: Mapping[str, object] | None = None,
-                 seed: "str | os.PathLike[str] | None" = None, *, registry: bool = False,
+                 seed: str | os.PathLike[str] | None = None, *, registry: bool = False,
                  image: str | None = None) -> None:
-        image = image or os.environ.get("BARNABAS_IMAGE") or (None if PROGRAM.exists() else "barnabas")
-        if image is None:
-            arguments, address = [str(PROGRAM), "cluster", "--port=0", "--http-port=0"], "127.0.0.1:0"
+        image = image or os.environ.get("BARNABAS_IMAGE")
+        if not image and (program := find_program()):
+            arguments, address = [program, "cluster", "--port=0", "--http-port=0"], "127.0.0.1:0"
         elif shutil.which("docker"):
-            arguments, address = container_command(image, nodes, Path(seed).resolve() if seed else None)
+            arguments, address = container_command(image or "barnabas", nodes,
+                                                   Path(seed).resolve() if seed else None)
         else:
-            raise KafkaError(f"The image {image} needs the command docker, which is not on the PATH.")
+            raise KafkaError(f"The image {image or 'barnabas'} needs the command docker, which is not on the "
+                             "PATH. On Linux, BARNABAS_PROGRAM can name the program instead.")
         arguments += ["--nodes", str(nodes), "--temporary"]
         own = {"barnabas.test.controls": "true", "barnabas.addresses.file": "stderr"}
         if registry:
@@ -75,7 +78,10 @@ class Kafka:
         # The file has no name, so a killed run leaves nothing. It stays readable after close().
         self._log = tempfile.TemporaryFile()  # noqa: SIM115
         weakref.finalize(self, self._log.close)
-        self._process = launch(arguments, environment, self._log.fileno())
+        try:
+            self._process = launch(arguments, environment, self._log.fileno())
+        except OSError as error:
+            raise KafkaError(f"Barnabas did not start: {error}") from error
         try:
             self.addresses: dict[str, Any] = self._await_report()
         except BaseException:
@@ -114,7 +120,7 @@ class Kafka:
                 self._process.wait(10)
             self._process.kill()
 
-    def __enter__(self) -> "Kafka":
+    def __enter__(self) -> Kafka:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -201,26 +207,27 @@ class Kafka:
             raise KafkaError(answer["message"])
         return answer["partition_id"], answer["offset"]
 
-    def records(self, topic: str, *, key: str = "bytes", value: str = "bytes") -> list[Record]:
-        """All committed records, by partition and offset.
+    def records(self, topic: str, *, key: str = "bytes", value: str = "bytes",
+                where: str | None = None) -> list[Record]:
+        """All committed records, by partition and offset. `where` is a condition such as "customer.id = 7".
 
         `key` and `value` may name a format of the HTTP routes, such as "text", "json", or "plain" for a
         schema. Raises ValueError for a record that does not have it.
         """
         found: list[Record] = []
-        path = path_of("barnabas", "v1", "topics", topic, "records", limit=10_000,
-                       key=key.replace("bytes", "base64"), value=value.replace("bytes", "base64"))
+        cursor = None
         while True:
-            page = self._ask_cluster("GET", path)
+            page = self._ask_cluster("GET", path_of(
+                "barnabas", "v1", "topics", topic, "records", "search", limit=10_000, cursor=cursor,
+                key=key.replace("bytes", "base64"), value=value.replace("bytes", "base64"), where=where,
+                decode_for_filters="true"))
             found += [record_of(listed, key, value) for listed in page["data"]]
-            if not page["metadata"]["next"]:
-                return sorted(found, key=lambda record: (record.partition, record.offset))
-            path = f"{urlsplit(path).path}?{urlsplit(page['metadata']['next']).query}"
+            if not (cursor := page["cursor"]):
+                return found
 
     def _timeline(self, since: float, **filters: object) -> Any:
-        given = {name: value for name, value in filters.items() if value is not None}
         return self._ask_cluster("GET", path_of("barnabas", "v1", "clusters", self.cluster_id, "timeline",
-                                                since_ms=int(since * 1000), **given))
+                                                since_ms=int(since * 1000), **filters))
 
     def timeline(self, since: float = 0, *, client: str | None = None, group: str | None = None,
                  topic: str | None = None, limit: int | None = None) -> list[dict[str, Any]]:
@@ -233,9 +240,10 @@ class Kafka:
             warnings.warn(f"The timeline lacks {answer['omitted_count']} entries.", stacklevel=2)
         return list(answer["data"])
 
-    def timeline_text(self, since: float = 0) -> str:
+    def timeline_text(self, since: float = 0, *, client: str | None = None, group: str | None = None,
+                      topic: str | None = None, limit: int | None = None) -> str:
         """The timeline with a line for each entry. "!" marks a problem."""
-        answer = self._timeline(since)
+        answer = self._timeline(since, client_id=client, group_id=group, topic_name=topic, limit=limit)
         lines = [timeline_line(entry) for entry in answer["data"]]
         if answer["omitted_count"]:
             lines.append(f"{answer['omitted_count']} more entries are left out.")
@@ -249,7 +257,7 @@ class Kafka:
         """Deletes the records of all topics but these. Topics, groups and running clients stay."""
         self._control("POST", "empty", keep=keep)
 
-    def advance_clock(self, by: "timedelta | float") -> None:
+    def advance_clock(self, by: timedelta | float) -> None:
         """Ages records, offsets and transactions, and removes what has expired. A number is in seconds."""
         seconds = by.total_seconds() if isinstance(by, timedelta) else by
         self.request("POST", f"/barnabas/v1/test/clock:advance?ms={round(seconds * 1000)}")
@@ -291,6 +299,16 @@ class Kafka:
         """Waits until the group has committed all records of these topics, or of its own."""
         self._wait("groups", group, "caught-up", topic=topics, timeout=timeout)
 
-    def wait_records(self, topic: str, count: int = 1, timeout: float = 10) -> None:
-        """Waits until the topic has at least so many committed records."""
-        self._wait("topics", topic, "records", count=count, timeout=timeout)
+    def wait_all_caught_up(self, *groups: str, excepting: Sequence[str] = (), quiet: float = 0.5,
+                           timeout: float = 10) -> None:
+        """Waits until all groups have caught up, and their topics get no record for `quiet` seconds.
+
+        The named groups must exist. Those in `excepting` need not catch up.
+        """
+        self._wait("caught-up", group=groups, quiet_ms=round(quiet * 1000), timeout=timeout,
+                   **{"except": excepting})
+
+    def wait_records(self, topic: str, count: int = 1, timeout: float = 10, *,
+                     where: str | None = None) -> None:
+        """Waits until the topic has at least so many committed records that meet the condition."""
+        self._wait("topics", topic, "records", count=count, where=where, timeout=timeout)

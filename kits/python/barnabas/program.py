@@ -1,7 +1,8 @@
-"""The program in this package."""
+"""Finds and starts the program."""
 import ctypes
 import fcntl
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -17,6 +18,16 @@ def main() -> None:
     if not PROGRAM.exists():
         sys.exit("This package has only the fixture, because the program needs Linux. Use the image.")
     os.execv(PROGRAM, ["barnabas", *sys.argv[1:]])
+
+
+def find_program() -> str | None:
+    """The program that BARNABAS_PROGRAM names, the one in this package, or the one on the PATH."""
+    if named := os.environ.get("BARNABAS_PROGRAM"):
+        return named
+    if PROGRAM.exists():
+        return str(PROGRAM)
+    # On other systems, the PATH has only this package's command, which has no program to run.
+    return shutil.which("barnabas") if sys.platform == "linux" else None
 
 
 def launch(command: list[str], environment: dict[str, str], log: int) -> subprocess.Popen[bytes]:

@@ -1,0 +1,1 @@
+require("./cases.js")({ test, concurrent: test.concurrent, before: beforeAll, after: afterAll });
