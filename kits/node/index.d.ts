@@ -310,8 +310,8 @@ declare class Kafka {
 /**
  * Makes the function of a test for node:test, Vitest or Jest. The test gets brokers of its own, so it may be
  * concurrent. If it fails or runs out of time, the clients' timeline is printed.
- * @param {(kafka: Kafka, context: any) => unknown} body This also gets the context of node:test or Vitest.
+ * @param {(kafka: Kafka, ...rest: any[]) => unknown} body This also gets the runner's arguments, such as its context.
  * @param {Options | (() => Kafka)} source A function returns brokers that tests share, and these stay open.
- * @returns {(...context: any[]) => Promise<void>}
+ * @returns {(...rest: any[]) => Promise<void>}
  */
-declare function withKafka(body: (kafka: Kafka, context: any) => unknown, source?: Options | (() => Kafka)): (...context: any[]) => Promise<void>;
+declare function withKafka(body: (kafka: Kafka, ...rest: any[]) => unknown, source?: Options | (() => Kafka)): (...rest: any[]) => Promise<void>;

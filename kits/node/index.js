@@ -494,9 +494,9 @@ class Kafka {
 /**
  * Makes the function of a test for node:test, Vitest or Jest. The test gets brokers of its own, so it may be
  * concurrent. If it fails or runs out of time, the clients' timeline is printed.
- * @param {(kafka: Kafka, context: any) => unknown} body This also gets the context of node:test or Vitest.
+ * @param {(kafka: Kafka, ...rest: any[]) => unknown} body This also gets the runner's arguments, such as its context.
  * @param {Options | (() => Kafka)} source A function returns brokers that tests share, and these stay open.
- * @returns {(...context: any[]) => Promise<void>}
+ * @returns {(...rest: any[]) => Promise<void>}
  */
 function withKafka(body, source = {}) {
   /** @type {(() => Promise<void>) | undefined} */
@@ -504,7 +504,7 @@ function withKafka(body, source = {}) {
   // Jest gives a test no context, and takes hooks only while it collects the tests.
   if (process.env.JEST_WORKER_ID) Reflect.get(globalThis, "afterEach")?.(() => abandon?.());
   // Jest would take a named parameter for the callback `done`.
-  return async (...[context]) => {
+  return async (...rest) => {
     const since = Math.floor(performance.timeOrigin + process.uptime() * 1000); // A test may fake the date.
     const kafka = typeof source === "function" ? source() : await Kafka.start(source);
     /** @type {Promise<void> | undefined} */
@@ -521,9 +521,10 @@ function withKafka(body, source = {}) {
     // If the runner ends the test before the body does, the test has run out of time.
     const fail = () => (finished ??= finish(true));
     abandon = fail;
-    (context?.onTestFinished ?? context?.after)?.call(context, fail);
+    const hook = rest[0]?.onTestFinished ?? rest[0]?.after; // With test.each, this is the test's own data.
+    if (typeof hook === "function") hook.call(rest[0], fail);
     try {
-      await body(kafka, context);
+      await body(kafka, ...rest);
     } catch (error) {
       await fail();
       throw error;

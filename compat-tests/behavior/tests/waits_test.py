@@ -122,7 +122,6 @@ def member_of(service, group, *topics, protocol="classic"):
 
 
 @pytest.mark.quick
-@pytest.mark.not_on(tenant="a tenant has no right to the cluster")
 @pytest.mark.parametrize("commits_first", [False, True], ids=["produces_first", "commits_first"])
 def test_all_groups_catch_up_in_a_pipeline(new_service, commits_first):
     """A record goes from the topic 0 to 1, back to 0, and so on. Each group is often idle meanwhile."""
@@ -155,7 +154,6 @@ def test_all_groups_catch_up_in_a_pipeline(new_service, commits_first):
         member.close()
 
 
-@pytest.mark.not_on(tenant="a tenant has no right to the cluster")
 def test_the_wait_for_all_groups_names_what_is_missing(new_service):
     service = new_service(SETTINGS)
     for topic in ("orders", "output"):

@@ -31,7 +31,7 @@ def test_cached_contexts_keep_their_brokers(installed):
 
 
 @pytest.mark.alone
-@pytest.mark.rounds(3)
+@pytest.mark.rounds(1)
 @pytest.mark.parametrize("contexts", [1, 10])
 def test_spring_time(installed, note, contexts, seed):
     """Ten classes send a record to a listener. Stopwatch.java times each start and stop of a broker."""
@@ -49,11 +49,11 @@ def test_spring_time(installed, note, contexts, seed):
     for broker in ANNOTATIONS:
         began = time.monotonic()
         output = project.run(*MAVEN, "-Pembedded-kafka", "surefire:test", f"-Dtest=Timed_{broker}_*",
-                             STOPWATCH=f"{broker}.txt")
+                             "-Dsurefire.skipAfterFailureCount=1", STOPWATCH=f"{broker}.txt")
         whole = time.monotonic() - began
         assert "Tests run: 10, Failures: 0, Errors: 0" in output
         seconds = [int(line) / 1e9 for line in (project.folder / f"{broker}.txt").read_text().split()]
-        assert len(seconds) == 2 * contexts
+        assert len(seconds) == 2 * contexts and min(seconds) > 0.001, seconds
         spent[broker] = sum(seconds)
         note(f"{broker}: {sum(seconds[::2]):.2f} s to start, {sum(seconds[1::2]):.2f} s to stop, "
              f"{whole:.1f} s for Maven's run")

@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 import tools.jackson.jr.ob.JSON;
 
 /**
@@ -29,11 +31,11 @@ import tools.jackson.jr.ob.JSON;
 public final class Kafka implements AutoCloseable {
     private static final long LONGEST_WAIT_MS = 50_000; // This is the limit of one request.
 
-    /** The first request creates the client, which takes longer than the start of the brokers. */
-    private static final class Http {
-        static final HttpClient CLIENT = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1)
-                .proxy(HttpClient.Builder.NO_PROXY).build();
-    }
+    // The client needs no TLS. Without the empty context, it would load the JVM's default one. That takes longer than
+    // the start of the brokers, and fixes the trust store before a test can set its own.
+    private static final HttpClient CLIENT = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1)
+            .sslContext(new SSLContext(null, null, "none") {}).sslParameters(new SSLParameters())
+            .proxy(HttpClient.Builder.NO_PROXY).build();
 
     /** The addresses of one broker. */
     public record Node(int id, Map<String, Object> listeners, String http) {}
@@ -139,7 +141,7 @@ public final class Kafka implements AutoCloseable {
                 .headers("Authorization", "Bearer " + token(), "Content-Type", "application/json")
                 .method(method, BodyPublishers.ofString(body == null ? "" : JSON.std.asString(body))).build();
         try {
-            HttpResponse<String> response = Http.CLIENT.send(request, HttpResponse.BodyHandlers.ofString());
+            HttpResponse<String> response = CLIENT.send(request, HttpResponse.BodyHandlers.ofString());
             Json answer = Json.parse(response.body());
             if (response.statusCode() == 504) throw new KafkaException.Timeout(answer.text("message"));
             if (response.statusCode() >= 400) throw new KafkaException(answer.text("message"));

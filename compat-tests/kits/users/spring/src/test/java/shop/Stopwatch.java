@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.boot.test.context.SpringBootTestContextBootstrapper;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -19,27 +21,29 @@ import org.springframework.test.context.MergedContextConfiguration;
 class Stopwatch extends SpringBootTestContextBootstrapper {
     @Override
     protected List<ContextCustomizerFactory> getContextCustomizerFactories() {
-        return super.getContextCustomizerFactories().stream().map(Stopwatch::timed).toList();
-    }
-
-    private static ContextCustomizerFactory timed(ContextCustomizerFactory factory) {
-        return (test, given) -> {
-            ContextCustomizer made = factory.createContextCustomizer(test, given);
-            boolean isBroker = factory.getClass().getSimpleName().matches("(Barnabas|EmbeddedKafka).*");
-            return made != null && isBroker ? new Timed(made) : made;
-        };
+        List<ContextCustomizerFactory> all = new ArrayList<>(super.getContextCustomizerFactories());
+        List<ContextCustomizerFactory> brokers = all.stream()
+                .filter(one -> one.getClass().getSimpleName().matches("(Barnabas|EmbeddedKafka).*")).toList();
+        all.removeAll(brokers);
+        // Spring keeps one factory of each class, so one lambda stands for both.
+        all.add((test, given) -> new Timed(brokers.stream().map(one -> one.createContextCustomizer(test, given))
+                .filter(Objects::nonNull).findFirst().orElseThrow()));
+        return all;
     }
 
     private record Timed(ContextCustomizer broker) implements ContextCustomizer {
         @Override
         public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration merged) {
-            // Spring destroys beans in reverse order, so these two enclose the broker's stop.
             var beans = (DefaultSingletonBeanRegistry) context.getBeanFactory();
             long[] began = {System.nanoTime()};
             beans.registerDisposableBean("stopped", () -> note(began[0]));
             broker.customizeContext(context, merged);
             note(began[0]);
             beans.registerDisposableBean("stopping", () -> began[0] = System.nanoTime());
+            // Spring destroys a dependent bean just before the broker, and a contained one just after it.
+            String name = context.getBeanFactory().containsBean("barnabas") ? "barnabas" : "embeddedKafka";
+            beans.registerDependentBean(name, "stopping");
+            beans.registerContainedBean("stopped", name);
         }
 
         private static void note(long began) {
