@@ -265,7 +265,7 @@ Missing missing_reads_of_all(Job& job, Progress& progress) {
     job.bad_request(concat("'quiet_ms' must be from 0 to ", kMaxQuietMs, "."));
   const Time began = std::chrono::steady_clock::now();
   cluster::Offsets ends;
-  const Missing missing = unread_by_any(job, ends);
+  Missing missing = unread_by_any(job, ends);
   const auto since = std::exchange(progress.quiet_since, std::nullopt);
   if (job.failed() || !missing.empty()) return missing;
   const bool has_stayed = since && ends == progress.ends;
