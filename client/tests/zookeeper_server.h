@@ -44,6 +44,7 @@ class TestServer {
       throw std::runtime_error("no port for the test server");
     ::getsockname(listener_, reinterpret_cast<sockaddr*>(&address), &size);
     port_ = ntohs(address.sin_port);
+    const std::lock_guard lock(mutex_);  // accept_all() adds threads, too
     threads_.emplace_back([this] { accept_all(); });
   }
   ~TestServer() {
