@@ -72,7 +72,8 @@ async function container(image, nodes, seed) {
  * Returns the command for `barnabas cluster`. Its `hint` explains a program that is missing.
  * @param {{nodes?: number, settings?: object, seed?: string, registry?: boolean, image?: string}} options
  */
-async function commandFor({ nodes = 1, settings, seed, registry, image = process.env.BARNABAS_IMAGE }) {
+async function commandFor({ nodes = 1, settings, seed, registry, image = process.env.BARNABAS_IMAGE, ...rest }) {
+  for (const name of Object.keys(rest)) throw new TypeError(`There is no option ${name}.`);
   const program = image ? undefined : findProgram();
   const command = program
     ? { program, words: ["cluster", "--port=0", "--http-port=0"], address: "127.0.0.1:0", hint: undefined }

@@ -173,7 +173,8 @@ declare class Kafka {
      * other values as JSON. With a subject, the value is in the plain form of that subject's latest schema.
      * @param {string} topic
      * @param {unknown} value
-     * @param {{key?: unknown, partition?: number, headers?: {[name: string]: string | Uint8Array | null},
+     * @param {{key?: unknown, partition?: number,
+     *   headers?: {[name: string]: string | Uint8Array | null} | [string, string | Uint8Array | null][],
      *   subject?: string, keySubject?: string}} options
      * @returns {Promise<{partition: number, offset: number}>}
      */
@@ -182,7 +183,7 @@ declare class Kafka {
         partition?: number;
         headers?: {
             [name: string]: string | Uint8Array | null;
-        };
+        } | [string, string | Uint8Array | null][];
         subject?: string;
         keySubject?: string;
     }): Promise<{

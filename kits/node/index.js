@@ -1,6 +1,7 @@
 // Runs Barnabas as a child process of your tests. This is CommonJS, which Jest loads without any setting.
 const { spawn } = require("node:child_process");
 const { createInterface } = require("node:readline");
+const { isAnyArrayBuffer } = require("node:util/types");
 const { commandFor } = require("./command.js");
 
 const START_MS = 60_000;
@@ -61,9 +62,21 @@ function pathOf(segments, query = {}) {
   return `/${segments.map(encodeURIComponent).join("/")}?${new URLSearchParams(/** @type {any} */ (pairs))}`;
 }
 
-/** @param {string | Uint8Array | null} data */
-function toBase64(data) {
-  return data === null ? null : Buffer.from(data).toString("base64");
+/**
+ * @param {unknown} data
+ * @returns {Buffer | undefined} It is undefined unless the data is a string or has bytes.
+ */
+function rawBytes(data) {
+  if (typeof data === "string") return Buffer.from(data);
+  if (ArrayBuffer.isView(data)) return Buffer.from(data.buffer, data.byteOffset, data.byteLength);
+  return isAnyArrayBuffer(data) ? Buffer.from(data) : undefined;
+}
+
+/** @param {[string, unknown]} header */
+function headerFor([name, value]) {
+  const bytes = value === null ? null : rawBytes(value);
+  if (bytes === undefined) throw new TypeError(`The header ${name} must be a string, bytes or null.`);
+  return { name, value: bytes?.toString("base64") ?? null };
 }
 
 /**
@@ -73,8 +86,8 @@ function toBase64(data) {
 function contentFor(data, subject) {
   if (data === null || data === undefined) return null;
   if (subject) return { subject, data, plain: true };
-  const isRaw = typeof data === "string" || ArrayBuffer.isView(data);
-  return isRaw ? { type: "BINARY", data: toBase64(/** @type {Uint8Array} */ (data)) } : { type: "JSON", data };
+  const bytes = rawBytes(data);
+  return bytes ? { type: "BINARY", data: bytes.toString("base64") } : { type: "JSON", data };
 }
 
 /**
@@ -292,7 +305,8 @@ class Kafka {
    * other values as JSON. With a subject, the value is in the plain form of that subject's latest schema.
    * @param {string} topic
    * @param {unknown} value
-   * @param {{key?: unknown, partition?: number, headers?: {[name: string]: string | Uint8Array | null},
+   * @param {{key?: unknown, partition?: number,
+   *   headers?: {[name: string]: string | Uint8Array | null} | [string, string | Uint8Array | null][],
    *   subject?: string, keySubject?: string}} options
    * @returns {Promise<{partition: number, offset: number}>}
    */
@@ -304,7 +318,7 @@ class Kafka {
         partition_id: partition,
         key: contentFor(key, keySubject),
         value: contentFor(value, subject),
-        headers: Object.entries(headers).map(([name, one]) => ({ name, value: toBase64(one) })),
+        headers: (Array.isArray(headers) ? headers : Object.entries(headers)).map(headerFor),
       },
     );
     if (answer.error_code !== 200) throw new KafkaError(answer.message);

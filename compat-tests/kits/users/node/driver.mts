@@ -18,7 +18,8 @@ for await (const line of createInterface({ input: process.stdin })) {
   const topics = topic && [topic];
   const verbs: Record<string, () => Promise<unknown>> = {
     start: async () => {
-      kafka = await Kafka.start(call);
+      const { nodes, settings, seed, registry, image } = call;
+      kafka = await Kafka.start({ nodes, settings, seed, registry, image });
       return { servers: kafka.bootstrapServers, registry: call.registry && kafka.schemaRegistry };
     },
     close: async () => kafka?.close(),
@@ -26,8 +27,9 @@ for await (const line of createInterface({ input: process.stdin })) {
     register_schema: () => kafka.registerSchema(call.subject, call.schema),
     produce: async () => {
       const given: [string, string | null][] = Object.entries(call.headers ?? {});
-      const headers = Object.fromEntries(given.map(([key, value]) => [key, decoded(value)]));
-      const place = await kafka.produce(topic, call.bytes ? decoded(call.bytes) : call.value, { ...call, headers });
+      const headers = given.map(([key, value]): [string, Buffer | null] => [key, decoded(value)]);
+      const bytes = call.bytes && new DataView(Uint8Array.of(0, ...Buffer.from(call.bytes, "base64")).buffer, 1);
+      const place = await kafka.produce(topic, bytes || call.value, { ...call, headers });
       return [place.partition, place.offset];
     },
     records: async () => (await kafka.records(topic, { where: call.where, valueFormat: call.format })).map(shown),
