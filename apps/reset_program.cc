@@ -35,7 +35,7 @@ int reset_cluster(tools::Arguments arguments) {
       ask_endpoint(endpoint_url(options), "POST", target, ". --url names another endpoint.");
   if (response && response->status == 200) return EXIT_SUCCESS;
   tools::print_error_line("The reset has failed: ", response ? tools::reason_of(*response) : response.error(),
-                          response && response->status == 404
+                          response && response->status == 404 && !response->body.contains("There is no topic")
                               ? " The cluster needs the setting barnabas.test.controls=true."
                               : "");
   return EXIT_FAILURE;

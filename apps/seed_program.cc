@@ -1,4 +1,5 @@
 // `barnabas seed`: applies a seed file to a running cluster.
+#include <chrono>
 #include <cstdlib>
 #include <map>
 #include <memory>
@@ -8,6 +9,7 @@
 #include "apps/programs.h"
 #include "client/registry/registry_client.h"
 #include "node/seed/apply.h"
+#include "services/admin/cluster/configs.h"
 #include "services/doctor/wording.h"
 #include "tools/admin/offsets.h"
 #include "tools/admin/own_connection.h"
@@ -37,6 +39,21 @@ UsedOffsets used_offsets(tools::AdminClient& admin, const std::string& name) {
   return used;
 }
 
+// More partitions move the keys for good, and a setting can delete records. Empty if the seed changes
+// neither.
+std::string change_to(tools::AdminClient& admin, const services::NewTopic& wanted) {
+  const auto topic = tools::find_topic(admin, wanted.name, false);
+  if (!topic) return {};
+  if (wanted.partitions_count.value_or(0) > std::ssize(topic->partitions)) return "number of partitions";
+  if (wanted.configs.empty()) return {};
+  const services::ConfigResource resource{services::ConfigType::kTopic, wanted.name};
+  services::Requester requester(admin.sender(), std::chrono::seconds(10));
+  const auto configs = services::cluster::configs_of(requester, resource);
+  for (const auto& [name, value] : wanted.configs)
+    if (!configs || !services::cluster::shows(resource, *configs, {name, value})) return name;
+  return {};
+}
+
 int end_seeding(std::string_view error) {
   tools::print_error_line(error);
   return EXIT_FAILURE;
@@ -59,9 +76,14 @@ int apply_seed_file(tools::Arguments arguments) {
   tools::AdminClient admin(connection.admin());
   admin.nodes();
   std::map<std::string, std::int64_t> used;  // the seed's records for the topics that have had some
-  for (const node::SeedTopic& one : seed->topics)
-    if (!one.records.empty() && used_offsets(admin, one.topic.name).ever > 0)
-      used[one.topic.name] = std::ssize(one.records);
+  for (const node::SeedTopic& one : seed->topics) {
+    const UsedOffsets offsets = used_offsets(admin, one.topic.name);
+    if (const std::string change = offsets.now > 0 ? change_to(admin, one.topic) : ""; !change.empty())
+      return end_seeding(concat("The seed was not applied, because it would change the ", change,
+                                " of the topic ", one.topic.name,
+                                ", which has records. Use barnabas topic for that."));
+    if (!one.records.empty() && offsets.ever > 0) used[one.topic.name] = std::ssize(one.records);
+  }
 
   node::Seeding seeding(*seed, std::shared_ptr<client::Sender>(&admin.sender(), [](client::Sender*) {}),
                         false, &registry);
@@ -78,7 +100,8 @@ int apply_seed_file(tools::Arguments arguments) {
   if (code == EXIT_SUCCESS)
     tools::print_error_line("Applied a seed with ", counted(std::ssize(seed->topics), "topic"), ", ",
                             counted(std::ssize(seed->schemas), "schema"), " and ",
-                            counted(std::ssize(seed->groups), "group"), ".");
+                            counted(std::ssize(seed->groups), "group"), " at ",
+                            connection.named_brokers().value_or("localhost:9092"), ".");
   return code;
 }
 

@@ -36,7 +36,7 @@ std::string end_of_offsets(const Call& call) {
 
 // rpk waits for offsets that do not exist yet.
 Ranges chosen_ranges(const Call& call, std::optional<std::int64_t> since_ms) {
-  Ranges ranges = stored_ranges(call, false);
+  Ranges ranges = stored_ranges(call, call.arguments(), false);
   const std::string range = call.value("offset"), to = end_of_offsets(call);
   for (auto& [partition, first] : ranges.first) {
     const std::int64_t start = first, end = std::max(start, ranges.end.at(partition)),
@@ -60,7 +60,7 @@ Ranges chosen_ranges(const Call& call, std::optional<std::int64_t> since_ms) {
 bool settle_ranges(const Call& call, Ranges& ranges, std::chrono::milliseconds patience) {
   const auto deadline = std::chrono::steady_clock::now() + patience;
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
-    const Positions stable = stored_ranges(call, true).end;
+    const Positions stable = stored_ranges(call, call.arguments(), true).end;
     Positions ends = ranges.end;
     for (auto& [partition, end] : ends)
       end = std::min(end, std::max(stable.at(partition), ranges.first.at(partition)));

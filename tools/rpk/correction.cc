@@ -108,20 +108,17 @@ Result<std::string, std::string> Correction::apply(services::NewRecord& record) 
   std::optional<ByteView> header;
   for (const auto& [name, value] : record.headers)
     if (name == serde::kValueSchemaHeader && value) header = *value;
-  if (const auto frame = serde::read_frame(*record.value, header); frame && (frame->id > 0 || header))
+  if (const auto frame = serde::read_frame(*record.value, header);
+      frame && (header || (frame->id > 0 && !(replaces_all() && call_.has("schema")))))
     return changes_.empty() ? std::string() : apply_with_schema(record, *frame);
   auto text = changed(as_text(*record.value), false);
   if (!text) return text;
   std::string bytes = *text;
-  if (call_.has("schema")) {
-    try {
-      if (!encoders_.contains(record.topic))
-        encoders_.try_emplace(record.topic, serde::Format::kAvro, call_.own().registry(), record.topic,
-                              "value");
-      bytes = encoders_.at(record.topic).encode(*text);
-    } catch (const Failure& failure) {
-      return unexpected(failure.message());
-    }
+  try {
+    if (!schemas_.contains(record.topic)) schemas_.emplace(record.topic, choose_schemas(call_, record.topic));
+    if (const auto& encoder = schemas_.at(record.topic).values) bytes = encoder->encode(*text);
+  } catch (const Failure& failure) {
+    return unexpected(failure.message());
   }
   record.value.emplace(bytes.begin(), bytes.end());
   return text;

@@ -8,8 +8,8 @@
 #include "client/registry/registry_client.h"
 #include "common/result.h"
 #include "services/admin/model.h"
-#include "tools/console/schema_records.h"
 #include "tools/rpk/call.h"
+#include "tools/rpk/topic_schemas.h"
 
 namespace barnabas::tools::rpk {
 
@@ -34,7 +34,7 @@ class Correction {
   const Call& call_;
   std::vector<Change> changes_;
   client::RegistryClient registry_;
-  std::map<std::string, SchemaEncoder> encoders_;  // by topic
+  std::map<std::string, TopicSchemas> schemas_;  // by topic
 };
 
 }  // namespace barnabas::tools::rpk

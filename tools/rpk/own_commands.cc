@@ -90,6 +90,10 @@ constexpr VerbOption kVerbOptions[] = {
     {{topic_produce}, "partition,p", "N", "The partition of all records."},
     {{topic_produce}, "tombstone,Z", "", "Writes an empty value as null."},
     {{topic_produce}, "compression,z", "CODEC", "gzip, snappy, lz4 or zstd. Default: none."},
+    {{topic_produce, topic_resend},
+     "message",
+     "NAME",
+     "The Protobuf message of the values. Default: that of the last records."},
     {{topic_produce}, "raw", "", "Writes the lines as they are, although the topic has schemas."},
     {{topic_produce},
      "schema,s",
@@ -135,6 +139,7 @@ constexpr VerbOption kVerbOptions[] = {
      "FIELD=JSON",
      "Corrects a field of each value, or all of it as $value. May be repeated."},
     {{topic_resend}, "schema", "", "Encodes JSON values with the latest schema of their new topic."},
+    {{topic_resend}, "raw", "", "Sends corrected JSON values as they are, although the topic has a schema."},
     {{topic_resend}, "to", "TOPIC", "Sends all records there, and lets their keys choose the partitions."},
     {{topic_resend}, "dry-run", "", "Checks and lists the records, and sends none."},
     {{topic_resend},
@@ -178,6 +183,8 @@ constexpr VerbOption kVerbOptions[] = {
     {{schema_create, schema_check}, "references", "NAME:SUBJECT:VERSION,...", "The schemas that it imports."},
     {{wait_assigned}, "members,n", "N", "At least so many members. Default: 1."},
     {{wait_caught_up}, "except", "GROUP,...", "Without a group: those that need not catch up."},
+    {{wait_caught_up}, "groups,g", "GROUP,...", "Without a group: those that must exist."},
+    {{wait_caught_up}, "quiet", "TIME", "Without a group: no record may arrive for so long. Default: 500ms."},
     {{wait_records}, "num,n", "N", "At least so many records. Default: 1."},
     {{wait_ready, wait_assigned, wait_caught_up, wait_records},
      "timeout",
@@ -219,6 +226,9 @@ void refuse_empty_values(const Call& call) {
     // The last one would silently widen the selection.
     if ((name == "where" || name == "text") && call.values(name).size() > 1)
       refuse(concat("--", name, " is there twice; join conditions with 'and'"));
+    // Two lists may belong to two clusters.
+    if (name == kBrokers.name && call.values(name).size() > 1)
+      refuse("-b is there twice; separate the brokers of one cluster by commas");
   }
 }
 

@@ -73,7 +73,7 @@ ProducerSettings writer_settings(const Call& call) {
 
 client::KeySamples recent_keys(const Call& call) {
   client::KeySamples samples;
-  read_recent(call, kSampledOffsets, [&samples](const ReceivedRecord& one) {
+  read_recent(call, call.arguments().front(), kSampledOffsets, [&samples](const ReceivedRecord& one) {
     if (one.record->key) samples.emplace(as_text(*one.record->key), one.partition);
     return true;
   });
@@ -133,7 +133,8 @@ int topic_produce(const Call& call) {
       refuse(concat("--partition must be from 0 to ", partitions - 1));
     common.key_hash = choose_key_hash(call, found);
   }
-  const TopicSchemas schemas = call.is_own() ? choose_schemas(call) : TopicSchemas();
+  const TopicSchemas schemas =
+      call.is_own() ? choose_schemas(call, call.arguments().front()) : TopicSchemas();
   catch_stop_signals();
   int code = 0;  // both are read after flush()
   std::int64_t written = 0;

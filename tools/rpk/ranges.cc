@@ -9,12 +9,13 @@
 
 namespace barnabas::tools::rpk {
 
-Ranges stored_ranges(const Call& call, bool committed_only, bool skips_offline) {
+Ranges stored_ranges(const Call& call, const std::vector<std::string>& topics, bool committed_only,
+                     bool skips_offline) {
   AdminClient admin(call.admin());
   const std::vector<std::string> chosen = split(joined(call.values("partitions")), ',');
   std::set<std::string> missing(chosen.begin(), chosen.end());
   std::vector<TopicPartition> partitions;
-  for (const Topic& topic : describe_topics(admin, call.arguments())) {
+  for (const Topic& topic : describe_topics(admin, topics)) {
     for (const Partition& one : topic.partitions) {
       missing.erase(concat(one.index));
       if (skips_offline && one.leader < 0) continue;
@@ -60,9 +61,9 @@ void read_ranges(Consumer& consumer, const Ranges& ranges, client::SeeRecord see
   }
 }
 
-void read_recent(const Call& call, std::int64_t offsets, client::SeeRecord see) {
+void read_recent(const Call& call, const std::string& topic, std::int64_t offsets, client::SeeRecord see) {
   constexpr std::size_t kMaxPartitions = 32;
-  const Ranges stored = stored_ranges(call, false, /*skips_offline=*/true);
+  const Ranges stored = stored_ranges(call, {topic}, false, /*skips_offline=*/true);
   Ranges recent;
   for (const auto& [partition, end] : stored.end) {
     if (end == stored.first.at(partition) || recent.end.size() == kMaxPartitions) continue;

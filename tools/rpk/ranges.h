@@ -16,7 +16,8 @@ struct Ranges {
 };
 
 // All that the call's topics have now, or their partitions in --partitions.
-Ranges stored_ranges(const Call& call, bool committed_only, bool skips_offline = false);
+Ranges stored_ranges(const Call& call, const std::vector<std::string>& topics, bool committed_only,
+                     bool skips_offline = false);
 // With the call's isolation level. It creates no topics.
 ConsumerSettings reader_settings(const Call& call);
 
@@ -25,7 +26,7 @@ ConsumerSettings reader_settings(const Call& call);
 void read_ranges(Consumer& consumer, const Ranges& ranges, client::SeeRecord see);
 // Passes on the last `offsets` offsets of up to 32 partitions that have a leader, also those of open and
 // aborted transactions.
-void read_recent(const Call& call, std::int64_t offsets, client::SeeRecord see);
+void read_recent(const Call& call, const std::string& topic, std::int64_t offsets, client::SeeRecord see);
 
 using RecordPlace = std::pair<TopicPartition, std::int64_t>;
 // The last `count` records that match, the oldest first. Timestamps decide between partitions, and offsets

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "common/clock.h"
 #include "services/admin/cluster/paging/committed_records.h"
 #include "services/admin/cluster/record_schemas.h"
 #include "services/admin/routes/record_question.h"
@@ -50,7 +51,7 @@ struct RecordFilter::Search {
 };
 
 RecordFilter::RecordFilter(const Call& call) {
-  if (Query selection = selection_of(call); !selection.empty())
+  if (Query selection = selection_of(call, SystemClock().wall_ms(), !call.has("raw")); !selection.empty())
     search_ = std::make_unique<Search>(call, std::move(selection));
   if (search_ && !search_->question.error.empty()) refuse(search_->question.error);
 }

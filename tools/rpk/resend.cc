@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <span>
 
+#include "common/clock.h"
 #include "common/encoding/base64.h"
 #include "network/http/urls.h"
 #include "services/admin/scan/lines.h"
@@ -44,12 +45,13 @@ struct Remainder {
   LetterPlace first;
   std::size_t count = 0;  // of the first part; 0 without a write_id
   std::string write_id;
+  std::int64_t began_ms = SystemClock().wall_ms();  // of the first run, so that --since keeps its meaning
   // By partition. A letter that was sent and has failed again must not be sent a second time.
   std::map<std::int32_t, std::int64_t> last_offsets;
 
   std::string to_string() const {
-    std::string text =
-        concat(first.target, ':', first.partition, ':', first.offset, ':', count, ':', write_id);
+    std::string text = concat(first.target, ':', first.partition, ':', first.offset, ':', count, ':',
+                              write_id, ':', began_ms);
     for (const auto& [partition, offset] : last_offsets) text += concat(':', partition, ':', offset);
     return text;
   }
@@ -62,13 +64,17 @@ Remainder given_remainder(const Call& call) {
   if (!call.has("continue")) return {};
   const std::vector<std::string> parts = split(call.value("continue"), ':');
   const auto number = [&parts]<class T>(std::size_t at, T) {
-    const auto found = parts.size() >= 7 && at < parts.size() ? parse_number<T>(parts[at]) : std::nullopt;
+    const auto found = parts.size() >= 8 && at < parts.size() ? parse_number<T>(parts[at]) : std::nullopt;
     if (!found) refuse("--continue needs the place that a failed run has printed");
     return *found;
   };
   const std::size_t count = number(3, std::size_t());
-  Remainder rest{{parts[0], number(1, std::int32_t()), number(2, std::int64_t())}, count, parts[4], {}};
-  for (std::size_t at = 5; at < parts.size(); at += 2)
+  Remainder rest{{parts[0], number(1, std::int32_t()), number(2, std::int64_t())},
+                 count,
+                 parts[4],
+                 number(5, std::int64_t()),
+                 {}};
+  for (std::size_t at = 6; at < parts.size(); at += 2)
     rest.last_offsets[number(at, std::int32_t())] = number(at + 1, std::int64_t());
   return rest;
 }
@@ -122,7 +128,7 @@ std::optional<Letter> letter_of(const Call& call, const json::Value& exported, c
 
 std::vector<Letter> read_letters(const Call& call, const ForeignCluster& cluster, const Remainder& rest) {
   Correction correction(call);
-  Query query = selection_of(call);
+  Query query = selection_of(call, rest.began_ms, true);
   query.insert(query.end(), {{"paged", "true"}, {"allow_incomplete", concat(call.has("allow-incomplete"))}});
   const std::string target = with_query(records_of(call.arguments().front()) + "/export", query);
   std::vector<Letter> letters;
@@ -155,7 +161,7 @@ struct LetterPart {
 std::vector<LetterPart> parts_of(std::span<const Letter> letters, const Remainder& rest) {
   std::vector<LetterPart> parts;
   if (rest.count > letters.size() || (rest.count > 0 && letters.front().place != rest.first))
-    refuse("the selection no longer has the letters of --continue; give --since and --until as dates");
+    refuse("the selection no longer has the letters of --continue");
   if (rest.count > 0) parts.push_back({letters.first(rest.count), rest.write_id});
   for (letters = letters.subspan(rest.count); !letters.empty();) {
     std::size_t count = 1;
@@ -214,6 +220,23 @@ std::optional<std::string> send_part(const Call& call, const ForeignCluster& clu
                     : "");
 }
 
+// Behind a proxy, a tenant's headers lack the prefix that its topics have in the cluster.
+void refuse_doubtful_targets(const Call& call, AdminClient& admin, const std::vector<LetterPart>& parts) {
+  if (call.has("to")) return;
+  const std::string& source = call.arguments().front();
+  for (const Topic& topic : list_topics(admin, false))
+    for (const LetterPart& part : parts) {
+      const LetterPlace& place = part.letters[0].place;
+      const std::string_view name = topic.name;
+      if (name != source && name != place.target && name.ends_with(place.target) &&
+          source.starts_with(name.substr(0, name.size() - place.target.size())))
+        refuse_letter(
+            place,
+            concat("It names the topic ", place.target, ", which may be ", name,
+                   " behind a proxy with a prefix. Connect to that proxy, or name the topic with --to."));
+    }
+}
+
 void print_letters(const Call& call, const std::vector<Letter>& letters) {
   std::vector<Row> rows{{"TOPIC", "NEW-VALUE", "LETTER-PARTITION", "LETTER-OFFSET"}};
   for (const auto& [place, line, corrected] : letters)
@@ -235,6 +258,7 @@ int topic_resend(const Call& call) {
       routes_of(call, call.has("where") || call.has("text") ? registry_if_found(call) : nullptr);
   const std::vector<Letter> letters = read_letters(call, cluster, rest);
   std::vector<LetterPart> parts = parts_of(letters, rest);
+  refuse_doubtful_targets(call, admin, parts);
   for (const LetterPart& part : parts) check_part(call, cluster, part);
   if (call.has("dry-run")) {
     print_letters(call, letters);

@@ -3,7 +3,6 @@
 #include <chrono>
 #include <nlohmann/json.hpp>
 
-#include "common/clock.h"
 #include "network/http/urls.h"
 #include "tools/framework/moment.h"
 
@@ -17,12 +16,11 @@ client::RegistryTransport registry_if_found(const Call& call) {
   return call.own().finds_registry() ? call.own().registry_transport() : nullptr;
 }
 
-Query selection_of(const Call& call) {
+Query selection_of(const Call& call, std::int64_t now_ms, bool decodes) {
   Query query;
   for (const char* name : {"where", "text"})
     if (call.has(name)) query.emplace_back(name, call.value(name));
   if (call.has("text")) query.emplace_back("ignore_case", "true");
-  const std::int64_t now_ms = SystemClock().wall_ms();
   for (const auto& [flag, parameter] : {std::pair("since", "time"), std::pair("until", "end_time")}) {
     if (!call.has(flag)) continue;
     const auto ms = parse_moment(call.value(flag), now_ms);
@@ -30,7 +28,7 @@ Query selection_of(const Call& call) {
     query.emplace_back(parameter, concat(*ms));
   }
   if (query.empty()) return query;
-  for (const char* part : {"key", "value"}) query.emplace_back(part, call.has("raw") ? "text" : "auto");
+  for (const char* part : {"key", "value"}) query.emplace_back(part, decodes ? "auto" : "text");
   return query;
 }
 

@@ -1,10 +1,14 @@
 #include "tools/rpk/topic_schemas.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "client/registry/record_frame.h"
 #include "network/http/urls.h"
+#include "serde/protobuf/message_names.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/ranges.h"
 
@@ -15,6 +19,7 @@ namespace {
 struct SchemaUse {
   bool has_any = false;
   bool may_have_id = false, has_likely_id = false;
+  std::vector<serde::Frame> frames = {};  // with the start of their payloads
 
   void add(const records::RecordView& record, bool is_key) {
     const auto& bytes = is_key ? record.key : record.value;
@@ -25,6 +30,11 @@ struct SchemaUse {
     may_have_id = true;
     // A prefix that is missing from the bytes is in a header.
     has_likely_id |= !serde::read_frame(*bytes) || client::is_likely_frame(*frame, bytes->size(), is_key);
+    constexpr std::size_t kMessageIndexBytes = 256;
+    const ByteView start =
+        frame->payload.view.first(std::min(frame->payload.view.size(), kMessageIndexBytes));
+    frames.push_back(*frame);
+    frames.back().payload = SharedBytes::own(Buffer(start.begin(), start.end()));
   }
 };
 
@@ -45,8 +55,19 @@ bool has_subject(const OwnConnection& connection, const std::string& subject) {
   return answer.has_value();
 }
 
-std::optional<SchemaEncoder> encoder_of(const Call& call, bool is_key, const SchemaUse& stored) {
-  const std::string& topic = call.arguments().front();
+// The messages of Protobuf that the records have, as far as the registry knows their schemas. The name of a
+// schema's first message is empty, and so is that of other formats.
+std::set<std::string> messages_in(const Call& call, const std::string& subject, const SchemaUse& stored) {
+  client::RegistryClient registry(call.own().patient_registry_transport());
+  std::set<std::string> names;
+  for (const serde::Frame& frame : stored.frames)
+    if (const auto known = registry.by_frame(frame, subject))
+      names.insert(serde::message_name_in(*known->schema, frame.payload.view));
+  return names;
+}
+
+std::optional<SchemaEncoder> encoder_of(const Call& call, const std::string& topic, bool is_key,
+                                        const SchemaUse& stored) {
   const std::string part = is_key ? "key" : "value", flag = is_key ? "key-schema" : "schema",
                     subject = client::subject_of(topic, is_key);
   if (!call.has(flag)) {
@@ -62,18 +83,24 @@ std::optional<SchemaEncoder> encoder_of(const Call& call, bool is_key, const Sch
     print_error_line("The ", part, "s get the latest schema of ", subject,
                      ". --raw writes them as they are.");
   }
+  Properties settings = call.own().registry();
+  const std::set<std::string> messages =
+      !is_key && call.has("message") ? std::set{call.value("message")} : messages_in(call, subject, stored);
+  if (messages.size() > 1 && !is_key)
+    refuse(concat("the last values of ", topic, " are different messages. Choose one with --message."));
+  if (messages.size() == 1) settings.emplace_back(part + ".schema.full.name", *messages.begin());
   // The latest schema of the subject decides the format.
-  return SchemaEncoder(serde::Format::kAvro, call.own().registry(), topic, part);
+  return SchemaEncoder(serde::Format::kAvro, settings, topic, part);
 }
 
 }  // namespace
 
-TopicSchemas choose_schemas(const Call& call) {
+TopicSchemas choose_schemas(const Call& call, const std::string& topic) {
   constexpr std::int64_t kOffsets = 3;  // a transaction ends with a marker
   SchemaUse keys, values;
   try {
     if (!call.has("raw"))
-      read_recent(call, kOffsets, [&](const ReceivedRecord& one) {
+      read_recent(call, topic, kOffsets, [&](const ReceivedRecord& one) {
         keys.add(*one.record, true);
         values.add(*one.record, false);
         return true;
@@ -81,7 +108,7 @@ TopicSchemas choose_schemas(const Call& call) {
   } catch (const Failure&) {  // a writer may lack the right to read, and then the registry alone decides
     keys = values = {};
   }
-  return {encoder_of(call, true, keys), encoder_of(call, false, values)};
+  return {encoder_of(call, topic, true, keys), encoder_of(call, topic, false, values)};
 }
 
 }  // namespace barnabas::tools::rpk

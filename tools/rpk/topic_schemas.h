@@ -1,7 +1,8 @@
-// Decides whether `topic produce` encodes keys and values with a schema.
+// Decides whether `topic produce` and `topic resend` encode keys and values with a schema.
 #pragma once
 
 #include <optional>
+#include <string>
 
 #include "tools/console/schema_records.h"
 #include "tools/rpk/call.h"
@@ -14,6 +15,6 @@ struct TopicSchemas {
 
 // Takes the latest schemas of TOPIC-key and TOPIC-value, if they exist and the options say nothing else. Ends
 // the call if the topic's last records contradict the registry. Blocks.
-TopicSchemas choose_schemas(const Call& call);
+TopicSchemas choose_schemas(const Call& call, const std::string& topic);
 
 }  // namespace barnabas::tools::rpk

@@ -7,6 +7,7 @@
 #include "client/admin/cluster.h"
 #include "common/logging.h"
 #include "network/http/urls.h"
+#include "tools/admin/client.h"
 #include "tools/framework/moment.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/routes.h"
@@ -22,6 +23,18 @@ ForeignCluster quiet_routes(const Call& call, client::RegistryTransport registry
   return routes_of(call, std::move(registry));
 }
 
+// The routes take a refused login for an outage that may pass.
+void end_if_login_fails(const Call& call) {
+  AdminSettings settings = call.admin();
+  settings.retries = false;
+  settings.api_timeout = settings.request_timeout = std::chrono::seconds(1);
+  try {
+    AdminClient(std::move(settings)).nodes();
+  } catch (const Failure& failure) {
+    if (failure.code() == protocol::ErrorCode::kSaslAuthenticationFailed) throw;
+  }
+}
+
 // A look gets the time that is left. It returns what is missing, as sentences, or nothing.
 int wait_until(const Call& call, FunctionRef<std::optional<std::string>(milliseconds)> look) {
   const std::string given = call.value("timeout", "10");
@@ -33,8 +46,12 @@ int wait_until(const Call& call, FunctionRef<std::optional<std::string>(millisec
   const auto waited = [began] {
     return std::chrono::floor<milliseconds>(std::chrono::steady_clock::now() - began);
   };
+  end_if_login_fails(call);
   while (const auto missing = look(std::max(*timeout - waited(), milliseconds(0)))) {
-    if (waited() >= *timeout) refuse(concat("not within ", timeout->count(), " ms. ", *missing));
+    if (waited() >= *timeout) {
+      end_if_login_fails(call);  // the cluster may have started meanwhile
+      refuse(concat("not within ", timeout->count(), " ms. ", *missing));
+    }
     std::this_thread::sleep_for(milliseconds(20));
   }
   if (call.wants_json()) print_line(json::print({{"waited_ms", waited().count()}}));
@@ -94,12 +111,19 @@ int wait_assigned(const Call& call) {
 }
 
 int wait_caught_up(const Call& call) {
-  if (call.arguments().empty() ? call.has("topics") : call.has("except"))
-    refuse("--topics is for one group, and --except for all groups");
+  if (call.arguments().empty() ? call.has("topics")
+                               : call.has("except") || call.has("groups") || call.has("quiet"))
+    refuse("--topics is for one group, and --groups, --except and --quiet are for all groups");
   if (!call.arguments().empty())
     return wait_for_route(call, path_of_group(call) + "/caught-up", named_topics(call.items("topics")));
   Query query;
   for (const std::string& group : call.items("except")) query.emplace_back("except", group);
+  for (const std::string& group : call.items("groups")) query.emplace_back("group", group);
+  if (call.has("quiet")) {
+    const auto quiet = parse_age(call.value("quiet"));
+    if (!quiet) refuse("--quiet must be a time such as 500ms or 2s");
+    query.emplace_back("quiet_ms", concat(quiet->count()));
+  }
   return wait_for_route(call, "/caught-up", query);
 }
 

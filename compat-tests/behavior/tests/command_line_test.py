@@ -1,4 +1,5 @@
 """Finding, correcting and resending records at the terminal, with one set of options and variables."""
+import contextlib
 import itertools
 import json
 import os
@@ -9,6 +10,7 @@ import signal
 import socket
 import subprocess
 import sys
+import time
 
 import pytest
 from confluent_kafka import Consumer, TopicPartition
@@ -24,6 +26,7 @@ pytestmark = pytest.mark.not_on(separate="the commands see no difference to `thr
 SETTINGS = {**SMALL, "log.retention.ms": -1}
 NOON_MS = 1_767_268_800_000  # 2026-01-01T12:00Z
 HOUR_MS = 3_600_000
+AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 ORDER = record_type("Order", id="int", note=["null", "string"])
 quick = pytest.mark.quick
 one_node = pytest.mark.parametrize("layout", ["one"], scope="module")
@@ -133,6 +136,18 @@ def test_produce_does_not_guess_the_format(shell, name, impatient):
     assert [one[3] for one in contents(shell.service, name)] == [None, framed(key_id, b"\x02a")]
     write(shell.service, f"{name}-ids", [{"value": framed(key_id, b"\x02a")}])
     assert "have schema ids" in shell.error(f"produce {name}-ids", '"b"\n')
+
+
+@one_node
+def test_produce_writes_the_protobuf_message_that_the_topic_has(shell, name):
+    create(shell.service, name)
+    proto = 'syntax = "proto3"; message A { int32 id = 1; } message B { int32 id = 1; }'
+    schema_id = register(shell.registry, f"{name}-value", proto, schemaType="PROTOBUF")
+    write(shell.service, name, [{"value": framed(schema_id, b"\x02\x02\x08\x01")}])
+    shell(f"produce {name}", '{"id":2}\n')
+    shell(f"produce {name} --message A", '{"id":3}\n')
+    assert [one[4][5:] for one in contents(shell.service, name)[1:]] == [b"\x02\x02\x08\x02", b"\0\x08\x03"]
+    assert "Choose one with --message" in shell.error(f"produce {name}", '{"id":4}\n')
 
 
 @quick
@@ -271,21 +286,25 @@ def test_a_correction_changes_only_its_field(shell, name):
     in_header["headers"].append(("__value_schema_id", framed(proto, b"\x02\x02")))
     values = [framed(old, b"\x0e\x02\x02a"), '{"price":1.50,"id":7,"big":18446744073709551616}',
               '{"id":', '{"id":3}', framed(proto, b"\x02\x02\x08\x01\x10\x05")]
-    write(shell.service, dead, [*(spring_letter(name, 0, value) for value in values), in_header])
+    write(shell.service, dead, [*(spring_letter(name, 0, value) for value in values), in_header,
+                                spring_letter(name, 0, framed(12345, b"junk"))])
     resend = f"topic resend {dead} -w"
-    assert "offset 2 of partition 0" in shell.error(f"{resend} '$offset < 3' --set id=9")
+    assert "offset 2 of partition 0" in shell.error(f"{resend} '$offset < 3' --set id=9 --raw")
     assert "offset 0 of partition 0" in shell.error(f"{resend} '$offset = 0' --set idd=9")
     assert "also change other bytes" in shell.error(f"{resend} '$offset = 4' --set order_id=9")
     assert "cannot decode" in shell.error(f"{resend} id=7")
-    assert '{"id":9,"note":"a"}' in shell(f"{resend} id=7 --allow-incomplete --set id=9 --dry-run")
+    assert '{"id":9,"note":"a"}' in shell(f"{resend} id=7 --allow-incomplete --set id=9 --raw --dry-run")
     assert contents(shell.service, name) == []
-    shell(f"{resend} id=7 --allow-incomplete --set id=9")
+    assert "offset 1 of partition 0" in shell.error(f"{resend} id=7 --allow-incomplete --set id=9")
     shell(f"""{resend} '$offset = 2' --set '$value={{"id": 2}}'""")
+    shell(f"{resend} id=7 --allow-incomplete --set id=9 --raw")
     shell(f"{resend} '$offset = 3' --schema")
+    shell(f"""{resend} '$offset = 6' --schema --set '$value={{"id": 4}}'""")
     shell(f"{resend} '$offset = 5' --set order_id=9")
     assert [one[4] for one in contents(shell.service, name)] == [
-        framed(old, b"\x12\x02\x02a"), b'{"price":1.50,"id":9,"big":18446744073709551616}', b'{"id":2}',
-        framed(latest, b"\x06"), b"\x08\x09"]
+        framed(latest, b"\x04"), framed(old, b"\x12\x02\x02a"),
+        b'{"price":1.50,"id":9,"big":18446744073709551616}', framed(latest, b"\x06"), framed(latest, b"\x08"),
+        b"\x08\x09"]
 
 
 @quick
@@ -307,6 +326,32 @@ def test_one_wrong_letter_stops_all(shell, name):
     assert contents(shell.service, name) == []
     shell(f"topic resend {dead} --to {name}")
     assert len(contents(shell.service, name)) == 7
+
+
+@one_node
+def test_a_letter_of_a_tenant_is_not_sent_to_a_topic_without_its_prefix(shell, name):
+    for topic in (name, f"red.{name}", "red.dead"):
+        create(shell.service, topic)
+    write(shell.service, "red.dead", [connect_letter(name, 0, "secret")])
+    assert f"may be red.{name}" in shell.error("topic resend red.dead")
+    assert contents(shell.service, name) == []
+
+
+@pytest.mark.parametrize("layout", ["one"])
+def test_continuing_keeps_the_span_of_the_first_run(new_service):
+    service = new_service({**SETTINGS, "barnabas.test.controls": True})
+    shell, faults = Shell(service, ""), f"{service.endpoints[0]}/barnabas/v1/test/faults"
+    shell("topic create dead a b")
+    old_ms = int(time.time() * 1000) - HOUR_MS + 8000
+    write(service, "dead", [connect_letter("a", 0, "new"),
+                            {**connect_letter("b", 0, "old"), "timestamp": old_ms}])
+    call("PUT", f"{faults}?rule=Produce+refuse=TOPIC_AUTHORIZATION_FAILED")
+    said = shell.error("topic resend dead --since 1h")
+    assert "0 of 2 records" in said
+    call("PUT", faults)
+    wait("the old letter has left the span", lambda: shell("consume dead --since 1h") == "new\n")
+    shell(f"topic resend dead --since 1h --continue {said.split()[-1]}")
+    assert (shell("consume a"), shell("consume b")) == ("new\n", "old\n")
 
 
 @pytest.mark.parametrize("layout", ["one"])
@@ -351,6 +396,10 @@ def test_a_seed_is_applied_once_and_awaited(shell, name, tmp_path):
     assert waiting.returncode == 0
     assert "has had records before" in shell.run(f"seed {seed}").stderr
     assert shell(f"consume {name}") == '{"id":7}\n{"id":8}\n'
+    for change, cause in (({"partitions": 6}, "partitions"),
+                          ({"configs": {"retention.ms": 1}}, "retention.ms")):
+        (other := tmp_path / "other.json").write_text(json.dumps({"topics": {name: change}}))
+        assert f"{cause} of the topic {name}, which has records" in shell.error(f"seed {other}")
     assert "has 2 of 3 records" in shell.error(f"wait records {name} -n 3 --timeout 0")
     assert "the group has offset 0" in shell.error(f"wait caught-up {name} --timeout 0")
     assert "0 of 1 members" in shell.error(f"wait assigned {name} --timeout 0")
@@ -376,6 +425,45 @@ def test_a_script_waits_for_all_groups_and_for_matches(new_service):
     shell("group seek audit --to end -t orders --allow-new-topics")
     assert "billing" in shell.error("wait caught-up --timeout 0")
     shell("wait caught-up --except billing")
+    assert "Group late does not exist" in shell.error("wait caught-up --except billing -g late --timeout 0")
+    shell("produce orders --raw", '{"id":8, broken\n{"id":8}\n')
+    shell("wait records orders -w id=8 -n 2")
+    assert "cannot decode" in shell.error("wait records orders -w id=8 -n 3 --timeout 0")
+
+
+@pytest.mark.parametrize("layout", ["secured"], scope="module")
+def test_a_wait_names_a_wrong_password(shell, tmp_path):
+    settings = shell.service.of_java()
+    settings["sasl.jaas.config"] = settings["sasl.jaas.config"].replace('password="', 'password="wrong')
+    file = write_properties(tmp_path / "wrong.properties", settings)
+    for verb in ("ready", "caught-up"):
+        assert "Authentication failed" in shell.error(f"wait {verb} --timeout 10m --command-config {file}")
+
+
+def test_a_group_that_rebalances_has_not_caught_up(shell, name, stack):
+    other = f"{name}-other"
+    shell(f"topic create {name} {other}")
+    shell(f"produce {other} --raw", "unread\n")
+    settings = shell.service.of_librdkafka(group_id=name, group_protocol="classic")
+    first, second = (stack.enter_context(contextlib.closing(Consumer(settings))) for _ in range(2))
+    first.subscribe([name], on_revoke=lambda *_: None)  # The rebalance then waits for its next poll.
+    wait("it has its partition", lambda: first.poll(0.1) or first.assignment())
+    shell(f"wait caught-up {name}")
+    second.subscribe([name, other])
+    wait("the rebalance begins", lambda: "PreparingRebalance" in shell(f"group describe {name}"))
+    shell.error(f"wait caught-up {name} --timeout 0")
+
+
+@pytest.mark.parametrize("layout", ["one"])
+def test_a_wait_does_not_take_the_groups_that_it_sees_for_all(new_service):
+    shell = Shell(new_service({**SETTINGS, "allow.everyone.if.no.acl.found": True,
+                               "authorizer.class.name": AUTHORIZER}), "")
+    shell("topic create orders")
+    shell("group seek audit --to end -t orders --allow-new-topics")
+    shell("wait caught-up")
+    shell.service.tool("acls", "--add", "--allow-principal", "User:root", "--operation", "All", "--cluster")
+    eventually("it refuses", lambda: "Describe on the cluster" in shell.error("wait caught-up"))
+    shell("wait caught-up audit")
 
 
 @quick
@@ -439,6 +527,7 @@ def test_wrong_options_are_named(shell, name):
         assert message in shell.error(line.replace(" T ", f" {name} ")), line
     assert "FILE is missing" in shell.error("schema register s", code=2)
     assert "twice" in shell.error(f"consume {name} -w a=1 -w b=2", code=2)
+    assert "twice" in shell.error(f"topic list -b {shell.service.address} -b {shell.service.address}", code=2)
 
 
 def compared_jobs():

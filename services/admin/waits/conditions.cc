@@ -170,8 +170,15 @@ void add_unread(Job& job, const Readers& readers, std::string_view who, const Lo
 
 // The groups that read records, with their positions, except those that the query leaves out.
 std::map<std::string, Readers> all_readers(Job& job) {
-  // A proxy shows the groups that its own user may see; a node must find all.
+  // A proxy shows the groups that its own user may see. A node and a command must find all.
   if (job.service.authorizer() != nullptr) job.call(cluster::check_rights);
+  if (job.service.node == nullptr && !job.service.clusters) {
+    auto allowed = cluster::check_rights(job.requester);
+    if (!allowed && allowed.error().kind == ClusterError::Kind::kUnauthorized)
+      allowed.error().message =
+          "The wait for all groups needs Describe on the cluster. Name a group instead.";
+    if (!allowed) job.fail(allowed.error());
+  }
   std::map<std::string, Readers> all;
   const auto add = [&all](const Group& group) {
     Readers& readers = all[group.group_id] = readers_of(group);
@@ -254,6 +261,10 @@ Missing missing_reads(Job& job, Progress&) {
   const std::vector<Topic> topics = wanted_topics(job, readers.topics, missing);
   for (const Topic& topic : topics) readers.topics.insert(topic.name);
   add_unread(job, readers, "the group", log_ends_of(job, topics), missing);
+  // A rebalance may give the group further topics.
+  if (missing.empty() && readers.members > 0 && readers.state != "Stable" &&
+      !job.request.query_value("topic"))
+    missing.push_back(concat("The group is in the state ", readers.state, "."));
   return missing;
 }
 
@@ -297,7 +308,9 @@ Missing missing_records(Job& job, Progress& progress) {
     job.fail(page.error());
     return {};
   }
-  job.take(take_filter_error(question, *page));
+  // A record that nobody can decode takes nothing from the matches.
+  question.allows_incomplete |= !page->lacks_registry;
+  if (auto error = job.take(take_filter_error(question, *page))) progress.filter_error = std::move(*error);
   if (job.failed()) return {};
   progress.records += std::ssize(page->records);
   const std::vector<std::int64_t> before = std::exchange(progress.next_offsets, {});
@@ -308,7 +321,9 @@ Missing missing_records(Job& job, Progress& progress) {
   progress.has_more &= progress.next_offsets != before;
   if (progress.records >= count) return {};
   return {concat("Topic ", topic, " has ", progress.has_more ? "at least " : "", progress.records, " of ",
-                 count, query.search ? " matching" : "", count == 1 ? " record." : " records.")};
+                 count, query.search ? " matching" : "", count == 1 ? " record." : " records.",
+                 progress.filter_error.empty() ? "" : " The filter cannot decode a record. ",
+                 progress.filter_error)};
 }
 
 }  // namespace barnabas::services::waits

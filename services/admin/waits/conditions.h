@@ -18,6 +18,7 @@ using Missing = std::vector<std::string>;
 struct Progress {
   std::int64_t records = 0;
   std::vector<std::int64_t> next_offsets;  // by partition
+  std::string filter_error;                // of the last record that could not be decoded
   bool has_more = false;                   // the next look needs no pause
   cluster::Offsets ends;                   // of the partitions that the groups read
   std::optional<Time> quiet_since;         // all groups have been at these ends since then
