@@ -562,7 +562,7 @@ void Broker::add_record_apis() {
       [this](const auto& partition, controller::AlterPartition wanted) {
         replication_->propose(partition, std::move(wanted));
       },
-      &quotas_.leader, &metadata_, &follower_hurry_, &observed_readers_);
+      &quotas_.leader, &metadata_, &follower_hurry_);
   auto& share = keep<ShareService>(coordinators_.share_partitions, share_sessions_, metadata_,
                                    shared_.addresses, scheduler, topic_metrics_, fetch_bytes,
                                    waiting_requests(metrics, "ShareFetch"), files);
@@ -631,8 +631,6 @@ void Broker::add_apis() {
       environment_.clock,
       events,
       [this] { return repairs_->damages(); },
-      partitions_,
-      observed_readers_,
       [this] { return tiering_ ? tiering_->problems() : std::vector<StoreProblem>(); },
       [this] { return comparisons_->differences(); },
       shared_.client_steps.get(),

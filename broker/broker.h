@@ -12,7 +12,6 @@
 #include "broker/cluster/remote_cluster.h"
 #include "broker/fetch/fetch_service.h"
 #include "broker/fetch/fetch_session.h"
-#include "broker/fetch/observed_readers.h"
 #include "broker/handlers/configs/config_service.h"
 #include "broker/hosted_coordinators.h"
 #include "broker/metadata_publisher.h"
@@ -143,7 +142,6 @@ class Broker {
   std::unique_ptr<storage::LogCleaner> cleaner_;
   FetchSessionCache fetch_sessions_;
   FollowerHurry follower_hurry_{environment_.clock};
-  ObservedReaders observed_readers_{environment_.clock};
   TopicMetrics topic_metrics_;
   std::vector<std::shared_ptr<const void>> services_;  // see keep()
   dispatch::ApiTable apis_;

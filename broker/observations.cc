@@ -1,7 +1,6 @@
 #include "broker/observations.h"
 
 #include <algorithm>
-#include <ranges>
 
 namespace barnabas::broker {
 namespace {
@@ -97,47 +96,16 @@ void add_differences(const ObservationSources& sources, const Access& access,
   }
 }
 
-void add_observed_readers(const Partition& partition, ObservedReaders::Observed&& observed,
-                          std::int64_t now_ms, protocol::DescribeClusterResponse& response) {
-  const auto add_to = [&partition](auto& list) -> auto& {
-    auto& added = list.emplace_back();
-    added.topic = partition.name().topic;
-    added.partition = partition.name().partition;
-    return added;
-  };
-  if (partition.is_leader()) add_to(response.led_partitions).observed_ms = now_ms - observed.since_ms;
-  for (ObservedReaders::Reader& reader : observed.readers) {
-    auto& added = add_to(response.readers);
-    added.client_id = std::move(reader.client_id);
-    added.client_host = std::move(reader.host);
-    added.fetch_age_ms = now_ms - reader.fetched_ms;
-    if (reader.advanced_ms) added.advance_age_ms = now_ms - *reader.advanced_ms;
-    if (reader.repeated_ms) added.repeat_age_ms = now_ms - *reader.repeated_ms;
-    added.repeated_offset = reader.repeated_offset;
-    added.repeats = reader.repeats;
-  }
-}
-
 }  // namespace
 
 void add_observations(const ObservationSources& sources, const Access& access,
                       const protocol::DescribeClusterRequest& request,
                       protocol::DescribeClusterResponse& response) {
-  if (!request.include_observations && request.partitions_to_observe.empty()) return;
+  if (!request.include_observations) return;
   const bool is_allowed = access.allows_cluster(Operation::kDescribe);
   response.observations_error = protocol::wire(is_allowed ? protocol::ErrorCode::kNone
                                                           : protocol::ErrorCode::kClusterAuthorizationFailed);
   if (!is_allowed) return;
-  for (const auto& wanted :
-       request.partitions_to_observe | std::views::take(ObservedReaders::kMaxPartitions)) {
-    const auto partition = sources.partitions.find(wanted.topic, wanted.partition);
-    if (!partition || !describes_topic(access, wanted.topic)) continue;
-    auto observed =
-        sources.readers.observe(**partition, std::clamp<std::int64_t>(request.observe_ms, 0, kMaxObservedMs));
-    if (observed && request.include_observations)
-      add_observed_readers(**partition, std::move(*observed), sources.clock.monotonic_ms(), response);
-  }
-  if (!request.include_observations) return;
   add_observed_events(sources, access, request.steps_within_ms, response);
   add_observed_damages(sources, access, response);
   if (sources.add_state) sources.add_state(access, response);

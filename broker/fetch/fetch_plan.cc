@@ -198,11 +198,8 @@ void FetchPlan::rest(const FetchPass& pass) {
   for (std::size_t at = 0; at < taken_.size(); ++at) {
     const FetchedPartition& fetched = pass.partitions[at];
     FetchSession::Entry& entry = *taken_[at].entry;
-    // Any fetch may be the one that brings a follower back in sync. The doctor wants to see each of a
-    // consumer.
-    if (!fetched.is_idle ||
-        (entry.is_of_follower ? fetched.is_out_of_sync : fetched.partition->is_observed()))
-      continue;
+    // Any fetch may be the one that brings a follower back in sync.
+    if (!fetched.is_idle || (entry.is_of_follower && fetched.is_out_of_sync)) continue;
     if (!has_missed_start(entry, fetched.read.log_start_offset) &&
         entry.told.high_watermark == fetched.read.high_watermark &&
         entry.told.log_start_offset == fetched.read.log_start_offset)

@@ -7,7 +7,6 @@
 #include "broker/fetch/fetch_session.h"
 #include "broker/fetch/follower_fetch.h"
 #include "broker/fetch/follower_hurry.h"
-#include "broker/fetch/observed_readers.h"
 #include "broker/fetch/replica_selector.h"
 #include "broker/leader_hints.h"
 #include "broker/partition/partition_manager.h"
@@ -36,8 +35,6 @@ struct FetchService {
   ReplicationQuota* quota = nullptr;        // leader.replication.throttled.rate
   const MetadataCache* metadata = nullptr;  // names the topics that clients identify by id, for their ACLs
   FollowerHurry* hurry = nullptr;
-
-  ObservedReaders* readers = nullptr;  // not null if a partition can be observed
 };
 
 }  // namespace barnabas::broker

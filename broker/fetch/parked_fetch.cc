@@ -106,8 +106,6 @@ void ParkedFetch::begin() {
     return;
   }
   if (enough(pass)) return answer(std::move(pass));
-  // The last read of a session leaves out the partitions without news.
-  for (const FetchedPartition& fetched : pass.partitions) note_reader(fetched, false);
   if (!plan_.has_session()) watch(pass);
   const bool has_moved = plan_.has_session() ? plan_.wait(shared_from_this()) : moved_since(pass);
   if (has_moved && look(false)) return;
@@ -217,13 +215,6 @@ void ParkedFetch::stop_waiting() {
   reply_.reset();
 }
 
-void ParkedFetch::note_reader(const FetchedPartition& fetched, bool is_sent) const {
-  if (!fetched.partition || !fetched.partition->is_observed() || is_follower()) return;
-  const bool has_records = is_sent && !fetched.read.records.empty();
-  service_.readers->note(*fetched.partition, *client_, fetched.fetch_offset,
-                         has_records ? fetched.read.next_offset : fetched.fetch_offset);
-}
-
 // Offset 0 does not count, because clients also use it to ask for the start of the log.
 void ParkedFetch::note_deleted_offset(const FetchedPartition& fetched) const {
   const std::int64_t start = fetched.partition->log().log_start_offset();
@@ -246,7 +237,6 @@ FetchResponse ParkedFetch::response(FetchPass&& pass) {
       parked_fetch_logger.error("Fetch failed: ", fetched.message);
     if (fetched.partition) {
       const std::string& topic = fetched.partition->name().topic;
-      note_reader(fetched, true);
       if (fetched.error != ErrorCode::kNone) {
         service_.traffic.fetch_failed(topic);
         if (fetched.error == ErrorCode::kOffsetOutOfRange && notes_left-- > 0) note_deleted_offset(fetched);

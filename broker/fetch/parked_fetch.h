@@ -64,8 +64,7 @@ class ParkedFetch final : public DataWatcher, public std::enable_shared_from_thi
   bool look(bool now) REQUIRES(mutex_);
   void answer(FetchPass&& pass) REQUIRES(mutex_);
   void stop_waiting() REQUIRES(mutex_);
-  // For the doctor. `is_sent`: the records go into the response.
-  void note_reader(const FetchedPartition& fetched, bool is_sent) const;
+  // For the doctor.
   void note_deleted_offset(const FetchedPartition& fetched) const;
   protocol::FetchResponse empty_response() REQUIRES(mutex_);
   protocol::FetchResponse response(FetchPass&& pass) REQUIRES(mutex_);

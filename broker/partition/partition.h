@@ -89,9 +89,6 @@ class Partition {
   }
   bool is_leader() const { return role() >= Role::kAwaitsRemotePart; }
   bool is_retired() const { return role() == Role::kRetired; }
-  // Whether the doctor wants to know who reads the partition; see ObservedReaders.
-  bool is_observed() const { return is_observed_.load(std::memory_order_relaxed); }
-  void set_observed(bool on) { is_observed_.store(on, std::memory_order_relaxed); }
 
   // --- changes from a metadata image (on the publisher's thread) ---
   void set_rules(std::shared_ptr<const TopicRules> rules);
@@ -281,7 +278,6 @@ class Partition {
   std::atomic<bool> is_outdated_{false};
   bool is_being_added_ GUARDED_BY(role_mutex_) = false;
   std::atomic<bool> must_be_complete_{false};  // before it joins the in-sync replicas
-  std::atomic<bool> is_observed_{false};
   mutable Mutex leadership_mutex_;
   Leadership leadership_ GUARDED_BY(leadership_mutex_);
 };

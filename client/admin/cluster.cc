@@ -34,12 +34,6 @@ protocol::DescribeClusterRequest cluster_request(const ClusterQuestion& question
   request.include_cluster_authorized_operations = question.with_operations;
   request.include_observations = question.with_observations;
   request.steps_within_ms = question.steps_within_ms;
-  for (const TopicPartition& partition : question.to_observe) {
-    auto& added = request.partitions_to_observe.emplace_back();
-    added.topic = partition.topic;
-    added.partition = partition.partition;
-  }
-  request.observe_ms = question.observe_ms;
   return request;
 }
 

@@ -21,10 +21,8 @@ struct ClusterQuestion {
   bool of_controllers = false;   // instead of brokers (KIP-919)
   bool with_fenced = false;      // fails with kUnsupportedVersion before Kafka 4.0 (KIP-1073)
   bool with_operations = false;  // what this client may do with the cluster
-  // Only Barnabas knows these four; see broker/observations.h.
+  // Only Barnabas knows these two; see broker/observations.h.
   bool with_observations = false;
-  std::vector<TopicPartition> to_observe = {};
-  std::int32_t observe_ms = 0;
   std::int64_t steps_within_ms = 0;
 };
 protocol::DescribeClusterRequest cluster_request(const ClusterQuestion& question);

@@ -118,16 +118,12 @@ Result<ConvertedRequest, std::string> convert(const ApiInfo& api, std::int16_t v
       std::make_unique<TypedResponse<Response, Rules>>(upstream_version, version, std::move(rules))};
 }
 
-// Observed partitions are limited and make fetches slower, so no client of a proxy may choose them.
+// Always encodes the request again, which also drops the tagged fields that only earlier brokers know.
 Result<ConvertedRequest, std::string> without_observations(std::int16_t version, ByteView frame) {
   auto request = decode_frame<protocol::RequestHeader, protocol::DescribeClusterRequest>(frame, version);
   if (!request) return unexpected(std::move(request.error()));
   protocol::DescribeClusterRequest& message = request->message;
-  if (!message.include_observations && message.partitions_to_observe.empty() &&
-      message.ranges_to_compare.empty())
-    return ConvertedRequest();
   message.include_observations = false;
-  message.partitions_to_observe.clear();
   message.ranges_to_compare.clear();  // only for brokers, and the proxy may have their rights
   auto converted = encode_frame(request->header, message, version);
   if (!converted) return unexpected(std::move(converted.error()));

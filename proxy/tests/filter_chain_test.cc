@@ -214,6 +214,16 @@ TEST_F(FilterChainTest, NoClientCanAskForAComparisonOfReplicas) {
             frame_of(*Message::make_request(ApiKey::kDescribeCluster, 2)).size());
 }
 
+TEST_F(FilterChainTest, UnknownTaggedFieldsOfDescribeClusterDoNotReachABroker) {
+  const MessagePtr request = Message::make_request(ApiKey::kDescribeCluster, 2);
+  const Buffer plain = frame_of(*request);
+  Buffer tagged = plain;
+  tagged.back() = 1;                                   // the number of tagged fields
+  const Buffer observe_ms{0x92, 0x4e, 4, 0, 0, 0, 1};  // tag 10002 of earlier releases
+  tagged.insert(tagged.end(), observe_ms.begin(), observe_ms.end());
+  EXPECT_EQ(convert_request(tagged).value().frame.size(), plain.size());
+}
+
 TEST_F(FilterChainTest, IsNotActiveWithoutSettings) {
   start({});
   EXPECT_FALSE(chain->is_active());

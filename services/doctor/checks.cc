@@ -199,7 +199,10 @@ Findings check_clients(Job& job, const Examination& known) {
       names.insert(event.subject);
   std::vector<ConfigResource> topics;
   for (const std::string& name : names) topics.push_back({ConfigType::kTopic, name});
-  return refused_clients(known.observed.events, setting_of(job, topics, "max.message.bytes"), known.now_ms);
+  Findings findings =
+      refused_clients(known.observed.events, setting_of(job, topics, "max.message.bytes"), known.now_ms);
+  add(findings, throttled_clients(known.observed.steps, known.now_ms));
+  return findings;
 }
 
 Findings check_transactions(Job& job, const Examination& known) {
@@ -282,6 +285,7 @@ constexpr Check kChecks[] = {{"controllers", check_controllers},
                              {"groups", check_groups},
                              {"transactions", check_transactions},
                              {"partitions", check_partitions},
+                             {"records", check_records},
                              {"names", check_names},
                              {"ACLs, quotas and users", check_rules},
                              {"upkeep", check_upkeep}};
@@ -312,8 +316,7 @@ Examination begin_examination(Job& job, std::int64_t patience_ms) {
   std::set<std::int32_t> asked = ids_of(known.running);
   if (job.service.node != nullptr) asked.insert(job.service.node->id());
   known.now_ms = SystemClock().wall_ms();
-  known.observed = cluster::collect_observations(job.service, job.requester.within(kCheckTimeout), asked,
-                                                 cluster::doubtful_partitions(*known.trends.progress));
+  known.observed = cluster::collect_observations(job.service, job.requester.within(kCheckTimeout), asked);
   for (Topic& topic : known.topics)
     for (Partition& partition : topic.partitions)
       if (const auto move = known.observed.moves.find({topic.name, partition.index});

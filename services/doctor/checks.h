@@ -36,5 +36,7 @@ std::span<const Check> all_checks();
 // In group_checks.cc.
 Findings check_groups(Job& job, const Examination& known);
 Findings check_names(Job& job, const Examination& known);
+// In record_checks.cc.
+Findings check_records(Job& job, const Examination& known);
 
 }  // namespace barnabas::services::doctor

@@ -287,4 +287,30 @@ Findings refused_clients(std::span<const ClientEvent> events,
   return findings;
 }
 
+Findings throttled_clients(std::span<const ClientEvent> steps, std::int64_t now_ms) {
+  struct Delays {
+    std::int64_t count = 0, sum_ms = 0, last_ms = 0;
+  };
+  std::map<std::string, Delays> by_client;
+  for (const ClientEvent& step : steps) {
+    if (step.kind != ClientEvent::Kind::kThrottled) continue;
+    Delays& own = by_client[client_text(step.client_id, step.host)];
+    own = {own.count + step.count, own.sum_ms + step.number, std::max(own.last_ms, step.time_ms)};
+  }
+  Findings findings;
+  for (const auto& [who, own] : by_client) {
+    if (own.sum_ms < 1000) continue;
+    findings.push_back(
+        {.check = "throttled-client",
+         .summary = "A quota slows a client down.",
+         .evidence = concat("The brokers have delayed it ", counted(own.count, "time"), ", by ",
+                            duration_text(own.sum_ms), " in all. The last time was ",
+                            duration_text(now_ms - own.last_ms), " ago."),
+         .cure = "If the client should be faster, raise the quota of its user or its client.id.",
+         .client = who,
+         .is_note = true});
+  }
+  return findings;
+}
+
 }  // namespace barnabas::services::doctor

@@ -1,10 +1,12 @@
 // The checks that look at groups.
 #include <algorithm>
 
+#include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/records.h"
 #include "services/admin/routes/operations/summaries.h"
 #include "services/doctor/checks.h"
 #include "services/doctor/group_rules.h"
+#include "services/doctor/member_rules.h"
 #include "services/doctor/name_rules.h"
 
 namespace barnabas::services::doctor {
@@ -36,7 +38,8 @@ CausesByGroup causes_by_group(const Examination& known, const cluster::GroupStat
 bool is_suspect(const cluster::GroupProgress& progress, const Examination& known) {
   return !progress.lags.empty() || std::ranges::any_of(progress.partitions, [&](const auto& entry) {
     const cluster::PartitionProgress& own = entry.second;
-    return own.is_held || own.offset > own.readable.latest_offset || own.lost > 0 || own.deleted() > 0 ||
+    return own.is_held || own.offset > own.readable.latest_offset || own.lost_ms != 0 ||
+           own.rewound_ms != 0 || own.next() > own.offset.value_or(own.next()) ||
            (own.waiting_ms != 0 && known.trends.progress->time_ms - own.waiting_ms >= known.patience_ms);
   });
 }
@@ -106,12 +109,33 @@ std::vector<Subscription> missing_subscriptions(Job& job, const Examination& kno
   return missing;
 }
 
+// Empty if a leader does not respond, which other checks report.
+Findings check_late_starts(const Job& job, const Examination& known) {
+  const std::vector<LateStart> starts = late_starts(known.observed.steps);
+  if (starts.empty()) return {};
+  std::set<TopicPartition> wanted;
+  for (const LateStart& start : starts) wanted.insert(start.partition);
+  cluster::Leaders leaders = cluster::leaders_of(known.topics);
+  std::erase_if(leaders, [&](const auto& entry) { return !wanted.contains(entry.first); });
+  if (leaders.empty()) return {};
+  Requester brief = job.requester.within(std::chrono::seconds(1));
+  const auto earliest = cluster::OffsetSearch(brief, leaders, cluster::OffsetSearch::kEarliest,
+                                              cluster::Isolation::kUncommitted)
+                            .get();
+  return earliest ? skipped_records(starts, *earliest) : Findings();
+}
+
 }  // namespace
 
 Findings check_groups(Job& job, const Examination& known) {
   const cluster::Progress& progress = *known.trends.progress;
   cluster::GroupStates groups = operations::visible_groups(job);
   CausesByGroup causes = causes_by_group(known, groups);
+  Findings notes = shared_partitions(known.observed.steps);
+  for (const cluster::GroupState& group : groups) {
+    add(notes, mixed_subscriptions(group.info, known.topics));
+    add(notes, idle_members(group.info, known.topics));
+  }
   std::erase_if(groups, [&](const cluster::GroupState& group) {
     const auto sampled = progress.groups.find(group.info.group_id);
     return !causes.contains(group.info.group_id) &&
@@ -128,6 +152,8 @@ Findings check_groups(Job& job, const Examination& known) {
     add(findings, group_findings({group.info, own, causes[group.info.group_id], known.observed,
                                   progress.time_ms, known.now_ms, known.patience_ms}));
   }
+  add(findings, std::move(notes));
+  add(findings, check_late_starts(job, known));
   return findings;
 }
 

@@ -58,14 +58,6 @@ std::int64_t restarts_since(const GroupFacts& facts, std::int64_t since_ms) {
   return restarts;
 }
 
-// A group that has committed after long waits will do so again.
-std::int64_t allowed_wait_ms(const GroupFacts& facts) {
-  std::int64_t allowed_ms = facts.patience_ms;
-  for (const auto& [partition, own] : facts.progress.partitions)
-    allowed_ms = std::max(allowed_ms, 3 * std::ranges::max(own.waits_ms));
-  return allowed_ms;
-}
-
 // For how long records have waited in the partition, counted from `since_ms` at the earliest.
 std::int64_t waited_ms(const GroupFacts& facts, const PartitionProgress& own, std::int64_t since_ms = 0) {
   return own.waiting_ms == 0 ? 0 : facts.sampled_ms - std::max(own.waiting_ms, since_ms);
@@ -75,97 +67,55 @@ bool is_busy(const GroupFacts& facts, const PartitionProgress& own) {
   return own.busy_ms != 0 && facts.sampled_ms - own.busy_ms < facts.patience_ms;
 }
 
-// What a member's fetches from a partition show.
-struct Reading {
-  enum class Kind : std::uint8_t {
-    kUnknown,   // the leader does not observe them
-    kTooEarly,  // it has just begun to
-    kStopped,
-    kRepeats,  // the same records again and again
-    kRests,    // there are fetches, but no new records
-    kAdvances,
-  };
-  Kind kind = Kind::kUnknown;
-  const cluster::PartitionReader* reader = nullptr;  // of kRepeats and kAdvances
-};
-
-// A consumer of the REST Proxy in a broker. Its requests to that broker have no id, and are not observed.
-bool runs_in_node(const GroupMember& member) {
-  return is_of_node(member.client_id) ||
-         (member.client_id.empty() && plain_host(member.client_host) == "127.0.0.1");
-}
-
-// A fetch does not name its group. So other consumers with the same client id can hide a stop.
-Reading reading_of(const GroupFacts& facts, const GroupMember& member, const TopicPartition& partition) {
-  using enum Reading::Kind;
-  const auto found = facts.observed.partitions.find(partition);
-  if (found == facts.observed.partitions.end() || facts.group.type == "share" || runs_in_node(member))
-    return {kUnknown};
-  const std::int64_t recent_ms = facts.now_ms - facts.patience_ms / 2 - 1000;
-  Reading reading{found->second.since_ms > recent_ms ? kTooEarly : kStopped};
-  for (const cluster::PartitionReader& reader : found->second.readers) {
-    if (reader.client_id != member.client_id.substr(0, ClientEvents::kMaxTextBytes)) continue;
-    if (reader.repeats >= 3 && reader.repeated_ms > std::max(recent_ms, reader.advanced_ms) &&
-        reader.host == plain_host(member.client_host))
-      return {kRepeats, &reader};
-    if (reader.fetched_ms <= recent_ms || reading.kind == kTooEarly) continue;
-    if (reader.advanced_ms != 0) reading = {kAdvances, &reader};
-    if (reading.kind == kStopped) reading = {kRests};
+// The last step of this kind by the member's client id and host, if the timeline has one.
+const ClientEvent* last_step_of(const GroupFacts& facts, const GroupMember& member, ClientEvent::Kind kind,
+                                const TopicPartition& partition) {
+  const std::string_view client_id =
+      std::string_view(member.client_id).substr(0, ClientEvents::kMaxTextBytes);
+  const ClientEvent* last = nullptr;
+  for (const ClientEvent& step : facts.observed.steps) {
+    if (step.kind != kind || step.topic != partition.topic || step.client_id != client_id ||
+        step.host != plain_host(member.client_host))
+      continue;
+    const bool fits = kind == ClientEvent::Kind::kCommitted
+                          ? step.subject == facts.group.group_id && step.code == partition.partition
+                          : (step.partitions & ClientEvent::bit_of(partition.partition)) != 0;
+    if (fits && (last == nullptr || step.time_ms > last->time_ms)) last = &step;
   }
-  return reading;
-}
-
-// librdkafka fetches in the background, so fetches do not prove that the application works. But they do
-// mean that a missing commit proves nothing, unless the member used to commit much sooner. Some sinks commit
-// by time and others by count, so both must be overdue.
-bool is_stuck(const GroupFacts& facts, const PartitionProgress& own, Reading::Kind reading) {
-  using enum Reading::Kind;
-  constexpr std::int64_t kKnownRhythm = 3;  // commits
-  const std::int64_t waited = waited_ms(facts, own, own.owned_ms);
-  if (reading == kRepeats) return waited >= facts.patience_ms;
-  if (reading == kTooEarly || waited < allowed_wait_ms(facts)) return false;
-  if (reading == kStopped) return true;
-  // A member of a share group cannot wait long with its acknowledgements, because its locks expire.
-  if (facts.group.type == "share") return own.offset.has_value();
-  return own.offset && own.commits >= kKnownRhythm && own.lag() > 3 * std::ranges::max(own.steps);
+  return last;
 }
 
 Finding stuck_member(const GroupFacts& facts, const GroupMember& member, const TopicPartition& partition,
                      std::int64_t partitions, std::int64_t lag) {
   const std::string& id = facts.group.group_id;
   const PartitionProgress& own = facts.progress.partitions.at(partition);
-  const Reading reading = reading_of(facts, member, partition);
   Finding finding{
       .check = "stuck-consumer",
-      .summary = concat("A consumer of group ", id, " makes no progress."),
+      .summary = concat("A consumer of group ", id, " commits no progress."),
       .evidence = concat(own.offset ? concat("It has stayed at offset ", *own.offset, " of partition ")
                                     : "It has not made its first commit in partition ",
                          partition, " for ", duration_text(waited_ms(facts, own, own.owned_ms)),
                          ", although it is still a member. Its lag is ", lag, " in ",
                          counted(partitions, "partition"), "."),
       .cure =
-          "Look at the client's log. It may fail on a record or wait for another service. If it only commits "
-          "rarely or has paused the partition, nothing is wrong, and a longer patience ends this finding.",
+          "If the application commits rarely, has paused the partition or delays a retry, nothing is "
+          "wrong. Otherwise, look at the client's log. It may fail on a record, wait for another "
+          "service, or never commit. After a restart, it gets the records since its last commit again.",
       .client = client_text(member.client_id, member.client_host),
       .topic = partition.topic,
       .group = id,
       .causes = {{.check = "rebalancing-group", .group = id}, {.check = "stuck-consumer", .group = id}}};
-  if (facts.group.type == "share") {
+  if (const ClientEvent* commit = last_step_of(facts, member, ClientEvent::Kind::kCommitted, partition))
+    finding.evidence +=
+        concat(" Its last commit there was ", duration_text(facts.now_ms - commit->time_ms), " ago.");
+  if (const ClientEvent* fetch = last_step_of(facts, member, ClientEvent::Kind::kRead, partition))
+    finding.evidence += concat(" Its client id got records of the topic ", counted(fetch->count, "time"),
+                               ", the last time ", duration_text(facts.now_ms - fetch->time_ms), " ago.");
+  if (const std::int64_t restarts = restarts_since(facts, own.waiting_ms); restarts > 0)
+    finding.evidence +=
+        concat(" Members have left and returned ", counted(restarts, "time"), " while the records waited.");
+  if (facts.group.type == "share")
     finding.cure += " The log of the partition's leader says if the group waits for its dead-letter topic.";
-  } else if (reading.kind == Reading::Kind::kStopped) {
-    finding.evidence += " It does not fetch from that partition.";
-    finding.cure =
-        "If the application has paused the partition on purpose, nothing is wrong. Otherwise, look at the "
-        "client's log and its threads. It may fail on a record or wait for another service.";
-  } else if (reading.kind == Reading::Kind::kRepeats) {
-    finding.evidence += concat(" It has gone back ", reading.reader->repeats, " times to offset ",
-                               reading.reader->repeated_offset, ".");
-    finding.cure = concat(
-        "If the application seeks back to delay a retry, or until another service answers, the record "
-        "is good and must not be skipped. Look at the client's log and at the record at offset ",
-        reading.reader->repeated_offset,
-        ". Only if the record is at fault, stop the group and set its offset behind that record.");
-  }
   return finding;
 }
 
@@ -290,7 +240,7 @@ std::optional<Finding> failing_consumer(const GroupFacts& facts) {
       std::ranges::any_of(partitions, [&](const auto& entry) { return is_busy(facts, entry.second); }))
     return std::nullopt;
   for (const auto& [partition, own] : partitions) {
-    if (!own.offset || waited_ms(facts, own) < allowed_wait_ms(facts) ||
+    if (!own.offset || waited_ms(facts, own) < facts.patience_ms ||
         (partition.topic != departure->topic && !facts.progress.topics.contains(partition.topic)))
       continue;
     const std::int64_t restarts = restarts_since(facts, own.waiting_ms);
@@ -309,32 +259,24 @@ std::optional<Finding> failing_consumer(const GroupFacts& facts) {
 Findings stuck_members(const GroupFacts& facts) {
   Findings findings;
   for (const GroupMember& member : facts.group.members) {
-    // A member that works through a backlog lets its other partitions wait.
     bool works = false;
-    std::int64_t advancing = 0;
-    std::vector<std::pair<const TopicPartition*, Reading::Kind>> stuck;
+    const TopicPartition* first = nullptr;
+    std::int64_t partitions = 0, lag = 0;
     for (const TopicPartition& partition : member.assignment) {
-      const auto own = facts.progress.partitions.find(partition);
-      if (own == facts.progress.partitions.end() ||
-          own->second.owner != std::hash<std::string>()(member.member_id))
+      const auto found = facts.progress.partitions.find(partition);
+      if (found == facts.progress.partitions.end()) continue;
+      const PartitionProgress& own = found->second;
+      if (own.owner != std::hash<std::string>()(member.member_id)) continue;
+      works = works || is_busy(facts, own);
+      if (waited_ms(facts, own, own.owned_ms) < facts.patience_ms) continue;
+      // Without a commit and without fetched records, it may have begun at the end.
+      if (!own.offset && last_step_of(facts, member, ClientEvent::Kind::kRead, partition) == nullptr)
         continue;
-      const Reading reading = reading_of(facts, member, partition);
-      works = works || is_busy(facts, own->second);
-      if (reading.kind == Reading::Kind::kAdvances &&
-          facts.now_ms - reading.reader->advanced_ms < facts.patience_ms)
-        ++advancing;
-      if (is_stuck(facts, own->second, reading.kind)) stuck.emplace_back(&partition, reading.kind);
+      if (partitions++ == 0) first = &partition;
+      lag += own.lag();
     }
-    std::erase_if(stuck, [&](const auto& one) {
-      return one.second != Reading::Kind::kRepeats &&
-             (works || (advancing > 0 && one.second != Reading::Kind::kAdvances));
-    });
-    if (stuck.empty()) continue;
-    std::ranges::stable_partition(stuck,
-                                  [](const auto& one) { return one.second == Reading::Kind::kRepeats; });
-    std::int64_t lag = 0;
-    for (const auto& [partition, reading] : stuck) lag += facts.progress.partitions.at(*partition).lag();
-    findings.push_back(stuck_member(facts, member, *stuck.front().first, std::ssize(stuck), lag));
+    // A member that works through a backlog lets its other partitions wait.
+    if (first != nullptr && !works) findings.push_back(stuck_member(facts, member, *first, partitions, lag));
   }
   return findings;
 }
@@ -368,7 +310,10 @@ std::optional<Finding> growing_lag(const GroupFacts& facts) {
     ++partitions;
     if (own.lag() > worst_lag) std::tie(worst, worst_lag) = std::pair(&partition, own.lag());
   }
-  if (worst == nullptr) return std::nullopt;
+  // If all other partitions keep up, one stands still, and more members would not help.
+  const bool has_backlog = std::ranges::any_of(facts.progress.partitions,
+                                               [&](const auto& one) { return is_busy(facts, one.second); });
+  if (worst == nullptr || !has_backlog) return std::nullopt;
   const std::string& id = facts.group.group_id;
   const std::int64_t members = std::ssize(facts.group.members);
   Finding finding{
@@ -386,9 +331,6 @@ std::optional<Finding> growing_lag(const GroupFacts& facts) {
       .causes = {{.check = "failing-consumer", .group = id},
                  {.check = "rebalancing-group", .group = id},
                  {.check = "stuck-consumer", .group = id}}};
-  // If all other partitions keep up, one stands still, and more members would not help.
-  finding.needs_cause = std::ranges::none_of(facts.progress.partitions,
-                                             [&](const auto& entry) { return is_busy(facts, entry.second); });
   if (worst_lag > last.lag / 2) finding.causes.push_back({.check = "hot-partition", .topic = worst->topic});
   return finding;
 }
@@ -413,7 +355,7 @@ std::optional<Finding> empty_group(const GroupFacts& facts) {
   const bool was_service = (departure != nullptr && has_timed_out(*departure)) ||
                            progress.empty_ms - idle_ms >= facts.patience_ms / 2 ||
                            progress.empty_ms - progress.occupied_ms >= 5 * facts.patience_ms;
-  if (!was_service || longest == nullptr || waited < allowed_wait_ms(facts)) return std::nullopt;
+  if (!was_service || longest == nullptr || waited < facts.patience_ms) return std::nullopt;
   const std::string& id = facts.group.group_id;
   return Finding{
       .check = "empty-group",
@@ -431,19 +373,14 @@ std::optional<Finding> empty_group(const GroupFacts& facts) {
       .causes = {{.check = "failing-consumer", .group = id}}};
 }
 
-// A member may have read beyond its commit, so its fetches decide.
+// A member may have read beyond its commit, so its fetches decide. What a test has emptied is not lost.
 Findings lost_records(const GroupFacts& facts) {
   if (facts.group.type == "share") return {};
   std::map<TopicPartition, std::int64_t> lost;
-  for (const auto& [partition, own] : facts.progress.partitions)
-    if (own.lost > 0 && facts.now_ms - own.lost_ms <= ClientEvents::kRecentMs) lost[partition] = own.lost;
-  for (const GroupMember& member : facts.group.members) {
-    for (const TopicPartition& partition : member.assignment) {
-      const auto own = facts.progress.partitions.find(partition);
-      if (own != facts.progress.partitions.end() && own->second.deleted() > 0 &&
-          reading_of(facts, member, partition).kind == Reading::Kind::kStopped)
-        lost[partition] = own->second.deleted();
-    }
+  for (const auto& [partition, own] : facts.progress.partitions) {
+    const std::int64_t offsets =
+        own.lost_to - std::max(own.lost_from, facts.observed.emptied_below(partition));
+    if (offsets > 1 && facts.now_ms - own.lost_ms <= ClientEvents::kRecentMs) lost[partition] = offsets;
   }
   for (const ClientEvent& event : facts.observed.events) {
     if (event.kind != ClientEvent::Kind::kDeletedOffset || event.number <= 1 ||
@@ -524,11 +461,63 @@ Findings waiting_readers(const GroupFacts& facts) {
   return findings;
 }
 
+Findings rewound_offsets(const GroupFacts& facts) {
+  const std::string& id = facts.group.group_id;
+  Findings findings;
+  for (const auto& [partition, own] : facts.progress.partitions) {
+    if (facts.now_ms - own.rewound_ms > ClientEvents::kRecentMs ||
+        (!findings.empty() && findings.back().topic == partition.topic))
+      continue;
+    findings.push_back(
+        {.check = "rewound-offset",
+         .summary =
+             concat("Group ", id, " has gone back in topic ", partition.topic, ", and gets records again."),
+         .evidence =
+             concat("Its commit in partition ", partition, " went from offset ", own.rewound_from, " to ",
+                    own.rewound_to, ", ", duration_text(facts.now_ms - own.rewound_ms), " ago."),
+         .cure = "If you have reset the offsets, nothing is wrong. Otherwise, let the application commit "
+                 "in the order of the offsets, and only for partitions that it still has.",
+         .topic = partition.topic,
+         .group = id,
+         .is_note = true});
+  }
+  return findings;
+}
+
+std::optional<Finding> timed_out_member(const GroupFacts& facts) {
+  const ClientEvent* last = nullptr;
+  std::int64_t count = 0;
+  for (const ClientEvent& cause : facts.causes) {
+    if (cause.kind != ClientEvent::Kind::kLeft || !has_timed_out(cause) ||
+        facts.now_ms - cause.time_ms > ClientEvents::kRecentMs)
+      continue;
+    last = &cause;
+    ++count;
+  }
+  if (last == nullptr) return std::nullopt;
+  const std::string& id = facts.group.group_id;
+  return Finding{
+      .check = "timed-out-member",
+      .summary = concat("A member of group ", id, " has timed out."),
+      .evidence = concat("This happened ", counted(count, "time"), " in the last 15 minutes, last ",
+                         duration_text(facts.now_ms - last->time_ms), " ago: ", last->detail),
+      .cure =
+          "Its partitions wait until the timeout, and the next member gets the records since "
+          "the last commit again. Close each consumer before its process ends. If one poll "
+          "takes long, raise max.poll.interval.ms or lower max.poll.records.",
+      .client = client_text(last->client_id, last->host),
+      .group = id,
+      .causes = {{.check = "failing-consumer", .group = id},
+                 {.check = "rebalancing-group", .group = id},
+                 {.check = "empty-group", .group = id}},
+      .is_note = true};
+}
+
 Findings group_findings(const GroupFacts& facts) {
   Findings findings;
-  for (const auto rule : {failing_consumer, rebalancing, empty_group, growing_lag})
+  for (const auto rule : {failing_consumer, rebalancing, empty_group, growing_lag, timed_out_member})
     add(findings, rule(facts));
-  for (const auto rule : {stuck_members, lost_records, invalid_offsets, waiting_readers})
+  for (const auto rule : {stuck_members, lost_records, invalid_offsets, waiting_readers, rewound_offsets})
     add(findings, rule(facts));
   return findings;
 }

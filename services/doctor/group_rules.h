@@ -35,6 +35,9 @@ Findings lost_records(const GroupFacts& facts);
 Findings invalid_offsets(const GroupFacts& facts);
 // These count only as consequences of a blocking transaction. One for each topic.
 Findings waiting_readers(const GroupFacts& facts);
+// Commits that went backwards. One finding for each topic.
+Findings rewound_offsets(const GroupFacts& facts);
+std::optional<Finding> timed_out_member(const GroupFacts& facts);
 
 // Those of all rules above.
 Findings group_findings(const GroupFacts& facts);

@@ -80,6 +80,8 @@ Findings missed_addresses(std::span<const ClientEvent> events, std::int64_t now_
 // `size_limits`: the present max.message.bytes of the topics with refused records that still exist.
 Findings refused_clients(std::span<const ClientEvent> events,
                          const std::map<std::string, std::int64_t>& size_limits, std::int64_t now_ms);
+// One finding for each client that quotas have delayed by a second or more in all.
+Findings throttled_clients(std::span<const ClientEvent> steps, std::int64_t now_ms);
 // Without its client and its count. The other events can tell why a producer was fenced.
 std::optional<Finding> finding_of_mistake(const ClientEvent& event, std::span<const ClientEvent> events);
 

@@ -26,7 +26,7 @@ cluster::Observations collect(Job& job, std::int64_t since_ms) {
   constexpr std::chrono::milliseconds kTimeout(3000);
   const std::int64_t within_ms = std::max<std::int64_t>(SystemClock().wall_ms() - since_ms, 1);
   auto observed =
-      cluster::collect_observations(job.service, job.requester.within(kTimeout), brokers, {}, within_ms);
+      cluster::collect_observations(job.service, job.requester.within(kTimeout), brokers, within_ms);
   if (!observed.brokers.empty()) return observed;
   if (observed.failures.empty())
     job.fail({ClusterError::Kind::kUnsupported,

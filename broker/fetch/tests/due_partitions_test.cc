@@ -250,14 +250,6 @@ TEST_F(RestingSession, ReadsNothingAfterALongTime) {
   EXPECT_TRUE(plan->partitions().empty());
 }
 
-TEST_F(RestingSession, ShowsAnIdleReaderToTheDoctor) {
-  ObservedReaders readers(world.clock);
-  client.service.readers = &readers;
-  ASSERT_TRUE(readers.observe(at({"a", 1}), 60'000));
-  for (int round = 0; round < 2; ++round) fetch();
-  EXPECT_EQ(due(), 1u);
-}
-
 // Broker 2 follows partition a-0.
 class RestingFollower : public ::testing::Test, protected SessionWorld {
  protected:

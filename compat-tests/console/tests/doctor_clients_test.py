@@ -1,13 +1,11 @@
 """Clients that a broker refuses. Every node reports them, to the users who may see them."""
-import time
 from contextlib import closing
 
 import pytest
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from playwright.sync_api import expect
 
-from console.stage import SMALL, create, doctor, findings, found, member
-from harness import calls
+from console.stage import SMALL, create, doctor, findings, found, member, write
 from harness.broker import Broker
 from harness.layouts import TOKEN
 from harness.rest import ask, call, cluster_url, own_url
@@ -85,6 +83,7 @@ def test_a_transaction_that_times_out_is_not_blamed_on_a_second_producer(service
     wait("it is aborted", lambda: call("GET", url)["state"] == "COMPLETE_ABORT")
     with pytest.raises(KafkaException):
         producer.commit_transaction(30)
+    write(service, name, [{"value": "x"}])  # a topic with only aborted records has a note of its own
     assert "after 2000 ms" in on_every_node(service, "expired-transaction", name)["evidence"]
 
 
@@ -222,21 +221,3 @@ def test_a_proxy_passes_on_no_observations(new_service):
             compared = client.call("DescribeCluster", {"RangesToCompare": [{"ToOffset": 1}]})
         assert ("blue.secret" in str(answer)) == bool(compared.get("ComparedRanges")) == is_told
     assert call("GET", f"{own_url(service.endpoints[0])}/findings")["observing_node_ids"] == []
-
-
-@pytest.mark.parametrize("layout", ["proxy", "tenant"])
-def test_a_client_of_a_proxy_cannot_have_partitions_observed(new_service):
-    def answers(addresses):
-        return [calls.ask(address, "DescribeCluster", question) for address in addresses]
-
-    service = new_service(SMALL)
-    assert error_of({"bootstrap.servers": service.brokers[0].address}, "blue.secret") is None
-    question = {"IncludeObservations": True, "ObserveMs": 60_000,
-                "PartitionsToObserve": [{"Topic": "blue.secret", "Partition": 0}]}
-    proxied = [f"{one['Host']}:{one['Port']}" for one in calls.metadata(service.address)["Brokers"]]
-    assert len(proxied) == len(service.brokers)
-    assert "blue.secret" not in str(answers(proxied))
-    time.sleep(1)  # an observation that the question had begun would now be this old
-    [led] = (one for answer in answers(broker.address for broker in service.brokers)
-             for one in answer.get("LedPartitions", []))
-    assert led["ObservedMs"] < 900

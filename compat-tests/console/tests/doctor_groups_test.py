@@ -209,10 +209,13 @@ def commits_beyond_the_end(app):
 
 
 HEALTHY = [waits_for_a_transaction, transactions_of_50_seconds, backlog_in_another_partition, cron_job,
-           kcat_five_times, sink_that_commits_rarely, commits_once_on_a_quiet_topic, order, starts_at_the_end,
-           polls_the_rest_proxy, restarts_until_its_first_record_arrives]
+           kcat_five_times, order, polls_the_rest_proxy, restarts_until_its_first_record_arrives]
 # The check, and a part of the finding's text.
-PROBLEMS = {retries_its_first_record: ("stuck-consumer", "the record at offset 0"),
+NOTES = {sink_that_commits_rarely: ("stuck-consumer", "Its last commit there was"),
+         commits_once_on_a_quiet_topic: ("stuck-consumer", "Its lag is 4 in 1 partition"),
+         starts_at_the_end: ("skipped-records", "the latest offset, which was 5")}
+PROBLEMS = {**NOTES,
+            retries_its_first_record: ("stuck-consumer", "Its client id got records of the topic"),
             crashes_before_its_first_commit: ("failing-consumer", "left and returned"),
             hangs_before_its_first_commit: ("failing-consumer", "as soon as its max.poll.interval.ms"),
             subscribes_to_a_typo: ("unknown-topic", "looks like a typo of subscribes_to_a_typo."),
@@ -235,7 +238,8 @@ def seen(service):
         began = time.monotonic()
         try:
             while (passed := time.monotonic() - began) < HEALTHY_SECONDS or (
-                    passed < 60 and not all(collected[one.__name__] for one in PROBLEMS)):
+                    passed < 60 and not all(check in collected[one.__name__]
+                                            for one, (check, _) in PROBLEMS.items())):
                 endpoint = service.endpoints[next(service.turns) % len(service.endpoints)]
                 for finding in findings([endpoint], patience=PATIENCE):
                     about = next((name for name in names if name in str(finding)), "nobody")
@@ -257,11 +261,13 @@ def test_no_finding_for(seen, application):
 @pytest.mark.parametrize("application", PROBLEMS, ids=lambda one: one.__name__)
 def test_one_finding_for_an_application_that(seen, application):
     check, words = PROBLEMS[application]
-    assert list(seen[application.__name__]) == [check]
+    # Until that member leaves, it only has a missing commit.
+    earlier = {"stuck-consumer"} if application is hangs_before_its_first_commit else set()
+    assert set(seen[application.__name__]) - earlier == {check}
     finding = seen[application.__name__][check]
     assert words in " ".join(finding[part] for part in ("summary", "evidence", "cure"))
 
 
-def test_the_cure_for_repeated_fetches_begins_with_a_delayed_retry(seen):
-    cure = seen["retries_its_first_record"]["stuck-consumer"]["cure"]
-    assert cure.startswith("If the application seeks back to delay a retry")
+@pytest.mark.parametrize("application", NOTES, ids=lambda one: one.__name__)
+def test_only_a_note_for_an_application_that(seen, application):
+    assert [one["severity"] for one in seen[application.__name__].values()] == ["NOTE"]

@@ -2,7 +2,6 @@
 import itertools
 import json
 import time
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from confluent_kafka import Consumer, Producer
@@ -130,7 +129,9 @@ def test_a_hanging_transaction_is_cured_by_the_command_in_its_finding(service, n
                 {"Index": 0, "Records": batch_of(10, producer=4711, sequence=0, epoch=3)}]}]}, 9)
     finding = found(service.endpoints, "blocking-transaction", name)
     service.tool("transactions", *finding["cure"].partition("kafka-transactions ")[2].split())
-    assert findings(service.endpoints, name) == []
+    # The batch has the timestamp 1.
+    checks = {one["check"] for one in findings(service.endpoints, name)}
+    assert checks == {"aborted-records", "old-timestamps"}
 
 
 def examination(service, seconds):
@@ -138,7 +139,6 @@ def examination(service, seconds):
     return ["--bootstrap-server", service.address, *login, "--watch", str(seconds), "--patience", "1"]
 
 
-@pytest.mark.not_on(proxy="cannot observe fetches", tenant="as `proxy`", kafka="as `proxy`")
 def test_a_paused_partition_gets_only_a_note(service, name):
     create(service, name)
     write(service, name, [{"value": "x"}] * 10)
@@ -158,24 +158,8 @@ def test_a_paused_partition_gets_only_a_note(service, name):
     assert finding["client"].startswith(client_id)
     assert f"offset 3 of partition {name}-0" in finding["evidence"]
     assert "offset" not in finding["cure"]
-    consumer.resume(consumer.assignment())  # librdkafka fetches in the background
+    read(consumer, 7)
     assert name not in doctor(*words).stdout
-    consumer.close()
-
-
-def test_a_missing_commit_counts_only_after_regular_ones(service, name):
-    create(service, name)
-    write(service, name, [{"value": "x"}] * 1000)
-    consumer = member(service, name, name)
-    read(consumer, 3)
-    assert name not in doctor(*examination(service, 3)).stdout, "it may be a sink that commits rarely"
-    with ThreadPoolExecutor() as pool:
-        done = pool.submit(doctor, *examination(service, 20))  # a sample every 2 s
-        end = time.monotonic() + 9
-        while time.monotonic() < end:
-            read(consumer, 1)
-            time.sleep(0.3)
-        assert f"NOTE      A consumer of group {name}" in done.result().stdout
     consumer.close()
 
 

@@ -90,5 +90,16 @@ TEST(MissedAddresses, OnlyAClientThatStillWaitsIsAWarning) {
   EXPECT_FALSE(all[0].finding.is_note);
 }
 
+TEST(ThrottledClients, DelaysOfAllBrokersAddUpToASecond) {
+  std::vector steps{refusal(ClientEvent::Kind::kThrottled, "", "app", 600),
+                    refusal(ClientEvent::Kind::kThrottled, "", "other", 600)};
+  EXPECT_TRUE(throttled_clients(steps, kRefusedMs).empty());
+  steps.push_back(steps.front());
+  const Findings findings = throttled_clients(steps, kRefusedMs);
+  ASSERT_EQ(findings.size(), 1u);
+  EXPECT_EQ(findings[0].client, "app at host");
+  EXPECT_TRUE(findings[0].is_note);
+}
+
 }  // namespace
 }  // namespace barnabas::services::doctor

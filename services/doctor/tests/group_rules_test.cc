@@ -16,7 +16,6 @@ class GroupRules : public testing::Test {
     std::int64_t start = 0, end = 0;
     std::int64_t held = 0;  // offsets after `end`, in an open transaction
   };
-  enum class Fetches : std::uint8_t { kUnobserved, kNone, kIdle, kNewRecords, kSameRecords };
 
   void join() {
     group.members.push_back({concat("m", now_ms), {}, "c", "/host", {{"t", 0}, {"t", 1}}});
@@ -46,20 +45,17 @@ class GroupRules : public testing::Test {
       ranges[{"t", number}] = {log.start, log.end};
     }
     progress = follow_progress(progress, {state}, ranges, now_ms);
-    const auto before = std::exchange(observed.partitions, {});
-    if (fetches == Fetches::kUnobserved) return;
-    observed.brokers = {1};
-    for (const TopicPartition& partition : doubtful_partitions(progress)) {
-      auto& own = observed.partitions[partition] = {before.contains(partition) ? before.at(partition).since_ms
-                                                                               : now_ms};
-      if (fetches == Fetches::kNone) continue;
-      own.readers = {{"c", "host", now_ms, fetches == Fetches::kNewRecords ? now_ms : 0}};
-      if (fetches == Fetches::kSameRecords) own.readers = {{"c", "host", now_ms, 0, now_ms, 7, 40}};
-    }
   }
   std::vector<Diagnosis> diagnoses() {
-    observed.steps.assign(logs[0].end > logs[0].start ? 1 : 0,
-                          {.kind = ClientEvent::Kind::kRead, .client_id = "c", .host = "host", .topic = "t"});
+    observed.steps.assign(fetches && logs[0].end > logs[0].start ? 1 : 0, {.kind = ClientEvent::Kind::kRead,
+                                                                           .time_ms = now_ms - 3000,
+                                                                           .client_id = "c",
+                                                                           .host = "host",
+                                                                           .topic = "t",
+                                                                           .count = 40,
+                                                                           .partitions = 1});
+    if (commit_ms != 0)
+      observed.steps.push_back({ClientEvent::Kind::kCommitted, commit_ms, "g", "c", "host", "", 0, 0, "t"});
     return diagnose(
         group_findings({group, progress.groups["g"], causes, observed, progress.time_ms, now_ms, 120'000}));
   }
@@ -77,7 +73,8 @@ class GroupRules : public testing::Test {
   std::int64_t now_ms = 1'700'000'000'000;
   Group group{"g"};
   Log logs[2];
-  Fetches fetches = Fetches::kIdle;
+  bool fetches = true;  // the timeline shows it for partition 0
+  std::int64_t commit_ms = 0;
   std::vector<ClientEvent> causes;
   cluster::Progress progress;
   cluster::Observations observed;
@@ -98,7 +95,6 @@ TEST_F(GroupRules, AConsumerThatWaitsForATransactionIsHealthy) {
 
 TEST_F(GroupRules, TheWaitBeginsAgainAtTheEndOfATransactionButOnlyOnce) {
   join();
-  fetches = Fetches::kNone;
   logs[0] = {.offset = 4, .end = 5, .held = 100};  // perhaps a marker
   run(110);
   run(110, [&] { logs[0].end += 100; });
@@ -109,7 +105,6 @@ TEST_F(GroupRules, TheWaitBeginsAgainAtTheEndOfATransactionButOnlyOnce) {
 
 TEST_F(GroupRules, AConsumerThatWorksThroughAnotherPartitionIsHealthy) {
   join();
-  fetches = Fetches::kNone;
   logs[0].end = 6000;
   logs[1].end = 50;
   run(600, [&] { *logs[0].offset += 100; });
@@ -119,90 +114,52 @@ TEST_F(GroupRules, AConsumerThatWorksThroughAnotherPartitionIsHealthy) {
   EXPECT_THAT(only().evidence, testing::HasSubstr("offset 0 of partition t-1"));
 }
 
-TEST_F(GroupRules, APartitionThatMayBePausedGetsOnlyAWarning) {
+TEST_F(GroupRules, APartitionThatMayBePausedGetsOnlyANote) {
   join();
-  fetches = Fetches::kNone;
   logs[1].end = 50;
   run(3600, [&] { keep_up(); });
-  EXPECT_FALSE(only().is_error);
-  EXPECT_THAT(only().cure, testing::StartsWith("If the application has paused the partition"));
-  EXPECT_THAT(only().cure, testing::Not(testing::HasSubstr("offset")));
+  EXPECT_TRUE(only().is_note);
+  EXPECT_THAT(only().evidence, testing::HasSubstr("offset 0 of partition t-1"));
 }
 
-TEST_F(GroupRules, ASinkThatCommitsRarelyIsHealthyFromItsStart) {
-  for (const std::optional<std::int64_t> first :
-       {std::optional<std::int64_t>(), std::optional<std::int64_t>(0)}) {
-    progress = {};
-    group.members.clear();
-    causes.clear();
-    join();
-    fetches = Fetches::kNewRecords;
-    logs[0] = {first};
-    for (int round = 0; round < 6; ++round) {
-      run(600, [&] { logs[0].end += 100; });
-      logs[0].offset = logs[0].end;
-    }
-  }
-  EXPECT_EQ(blamed, Checks());
-}
-
-TEST_F(GroupRules, ASinkThatHasCommittedOnceOnAQuietTopicIsHealthyWhileItFetches) {
+TEST_F(GroupRules, ASinkThatCommitsRarelyGetsOnlyNotes) {
   join();
-  logs[0] = {.offset = 1, .end = 5};
-  run(3600);
-  fetches = Fetches::kUnobserved;  // for example at the limit of observed partitions
-  run(600);
-  EXPECT_EQ(blamed, Checks());
-  fetches = Fetches::kNone;
-  run(80);
-  EXPECT_EQ(only().check, "stuck-consumer");
-}
-
-TEST_F(GroupRules, ASinkThatCommitsByCountIsHealthyWhenItsTopicBecomesQuiet) {
-  join();
-  fetches = Fetches::kNewRecords;
-  run(60, [&] { keep_up(); });
-  logs[0].offset = logs[0].end;
-  run(990, [&] { ++logs[0].end; });
-  EXPECT_EQ(blamed, Checks());
-}
-
-TEST_F(GroupRules, WithoutObservedFetchesOnlyABrokenRhythmOfCommitsCounts) {
-  join();
-  fetches = Fetches::kUnobserved;
-  for (int round = 0; round < 3; ++round) {
-    run(600, [&] { logs[0].end += 100; });
+  for (int round = 0; round < 12; ++round) {
+    run(600, [&] {
+      logs[0].end += 100;
+      for (const Diagnosis& one : diagnoses()) EXPECT_TRUE(one.finding.is_note) << one.finding.summary;
+    });
     logs[0].offset = logs[0].end;
   }
-  run(1700, [&] { logs[0].end += 100; });
-  EXPECT_EQ(blamed, Checks());
-  run(200, [&] { logs[0].end += 100; });
   EXPECT_EQ(blamed, Checks{"stuck-consumer"});
-  EXPECT_FALSE(only().is_error);
 }
 
-TEST_F(GroupRules, AConsumerThatUsedToCommitIsStuckAlthoughItsLibraryFetches) {
+TEST_F(GroupRules, AMissingCommitIsStatedWithLagCommitFetchAndRejoins) {
   join();
-  fetches = Fetches::kNewRecords;
   run(60, [&] { keep_up(); });
+  commit_ms = now_ms;
   run(110, [&] { logs[0].end += 100; });
   EXPECT_EQ(blamed, Checks());
-  run(20);
-  EXPECT_EQ(only().check, "stuck-consumer");
+  causes.push_back({ClientEvent::Kind::kLeft, now_ms, "g", "other", "host"});
+  causes.push_back({ClientEvent::Kind::kJoined, now_ms, "g", "other", "host"});
+  run(10);
+  EXPECT_EQ(
+      only().evidence,
+      "It has stayed at offset 500 of partition t-0 for 2 minutes, although it is still a member. Its lag "
+      "is 1200 in 1 partition. Its last commit there was 2 minutes ago. Its client id got records of the "
+      "topic 40 times, the last time 3 seconds ago. Members have left and returned 1 time while the "
+      "records waited.");
 }
 
-TEST_F(GroupRules, BeforeTheFirstCommitOnlyTheFetchesCanShowAFailure) {
+TEST_F(GroupRules, BeforeTheFirstCommitOnlyFetchedRecordsCount) {
   join();
+  fetches = false;
   logs[0] = {.offset = std::nullopt, .end = 10};
   run(600);
   EXPECT_EQ(blamed, Checks()) << "it may have started at the end";
-  fetches = Fetches::kNone;
-  run(10);
+  fetches = true;
   EXPECT_THAT(only().evidence, testing::HasSubstr("has not made its first commit"));
-  fetches = Fetches::kSameRecords;
-  run(10);
-  EXPECT_THAT(only().cure, testing::HasSubstr("the record at offset 7"));
-  EXPECT_TRUE(diagnose({only()}).front().finding.is_note);
+  EXPECT_TRUE(only().is_note);
 }
 
 TEST_F(GroupRules, AJobThatJoinsAndLeavesIsHealthy) {
@@ -303,18 +260,14 @@ TEST_F(GroupRules, ALagThatKeepsGrowingIsFound) {
   EXPECT_THAT(only().evidence, testing::HasSubstr("reads 600 offsets a minute, and producers write 1200"));
 }
 
-TEST_F(GroupRules, ALagThatGrowsInAStuckPartitionIsOnlyAConsequence) {
+TEST_F(GroupRules, ALagThatGrowsInOneStandingPartitionGetsOnlyANote) {
   join();
-  fetches = Fetches::kNewRecords;
   run(300, [&] {
     keep_up();
     logs[1].end += 100;
   });
-  EXPECT_EQ(blamed, Checks());
-  fetches = Fetches::kSameRecords;
-  run(10);
-  EXPECT_EQ(only().check, "stuck-consumer");
-  EXPECT_EQ(diagnoses().at(0).consequences.at(0).check, "growing-lag");
+  EXPECT_EQ(blamed, Checks{"stuck-consumer"});
+  EXPECT_TRUE(only().is_note);
 }
 
 TEST_F(GroupRules, ABurstAndARisingRateAreNoGrowingLag) {
@@ -362,6 +315,49 @@ TEST_F(GroupRules, RecordsThatWereDeletedUnreadAreReportedAlsoAfterTheGroupGoesO
   EXPECT_TRUE(diagnoses().empty());
 }
 
+TEST_F(GroupRules, EmptiedRecordsAreNotLostButLaterOnesAre) {
+  observed.emptied[{"t", 0}] = 50;
+  logs[0] = {.offset = 9, .start = 50, .end = 60};
+  run(20);
+  EXPECT_EQ(blamed, Checks());
+  logs[0].start = 57;
+  run(10);
+  EXPECT_THAT(only().evidence, testing::HasSubstr("by 7 offsets in 1 partition"));
+}
+
+TEST_F(GroupRules, ATopicThatIsCreatedAgainHasNoLossAndNoRewind) {
+  logs[0] = {.offset = 9, .start = 50, .end = 60};
+  run(10);
+  logs[0] = {.offset = 2, .end = 2};
+  run(10);
+  EXPECT_TRUE(diagnoses().empty());
+}
+
+TEST_F(GroupRules, ACommitThatGoesBackGetsANoteFor15Minutes) {
+  logs[0] = {.offset = 9, .end = 9};
+  run(10);
+  logs[0].offset = 4;
+  run(10);
+  logs[0].offset = 9;
+  run(10);
+  EXPECT_THAT(only().evidence, testing::HasSubstr("went from offset 9 to 4"));
+  EXPECT_TRUE(only().is_note);
+  run(900);
+  EXPECT_TRUE(diagnoses().empty());
+}
+
+TEST_F(GroupRules, OnlyADepartureByATimeoutGetsANote) {
+  for (int member = 0; member < 3; ++member) join();
+  leave();
+  run(10);
+  EXPECT_EQ(blamed, Checks());
+  leave(true);
+  EXPECT_EQ(only().check, "timed-out-member");
+  EXPECT_TRUE(only().is_note);
+  run(910);
+  EXPECT_TRUE(diagnoses().empty());
+}
+
 TEST_F(GroupRules, AGroupLosesNoRecordsOfATopicThatItHasGivenUp) {
   join();
   group.members[0].assignment = {{"other", 0}};
@@ -383,9 +379,8 @@ TEST_F(GroupRules, AnOffsetBeyondTheEndIsInvalidUnlessItLiesInAnOpenTransaction)
 
 TEST_F(GroupRules, AMemberHasLostRecordsOnlyIfItsFetchWasBelowTheStart) {
   join();
-  fetches = Fetches::kNewRecords;
   logs[0] = {.offset = 5, .start = 50, .end = 60};
-  run(300);
+  run(100);
   EXPECT_EQ(blamed, Checks());
   observed.events.push_back({ClientEvent::Kind::kDeletedOffset, now_ms, "t", "other", "host", "", 0, 30});
   EXPECT_TRUE(diagnoses().empty());

@@ -7,14 +7,6 @@
 namespace barnabas::services::cluster {
 namespace {
 
-client::ClusterQuestion observing(const ServiceParts& service, std::vector<TopicPartition> partitions) {
-  if (service.clusters) return {};
-  // A sample may take ten seconds.
-  const std::int64_t duration_ms =
-      std::min<std::int64_t>(service.history_interval.count(), 1'000'000) * 2 + 20'000;
-  return {.to_observe = std::move(partitions), .observe_ms = static_cast<std::int32_t>(duration_ms)};
-}
-
 void add_observed_node(Observations& all, std::int32_t broker,
                        const protocol::DescribeClusterResponse& response) {
   ObservedNode& node = all.nodes[broker];
@@ -33,7 +25,6 @@ void add_response(Observations& all, std::int32_t broker, protocol::DescribeClus
   const auto time_of = [now_ms](std::int64_t age_ms) {
     return now_ms - std::clamp<std::int64_t>(age_ms, 0, now_ms);
   };
-  const auto time_or_never = [&](std::int64_t age_ms) { return age_ms < 0 ? 0 : time_of(age_ms); };
   const auto known = [](std::int64_t offset) { return offset < 0 ? std::nullopt : std::optional(offset); };
   all.brokers.insert(broker);
   add_observed_node(all, broker, response);
@@ -69,34 +60,16 @@ void add_response(Observations& all, std::int32_t broker, protocol::DescribeClus
                             known(one.first_offset),
                             known(one.last_offset),
                             std::move(one.cause)}});
-  for (const auto& one : response.led_partitions)
-    all.partitions[{one.topic, one.partition}].since_ms = time_of(one.observed_ms);
-  for (auto& one : response.readers)
-    all.partitions[{one.topic, one.partition}].readers.push_back(
-        {std::move(one.client_id), std::move(one.client_host), time_of(one.fetch_age_ms),
-         time_or_never(one.advance_age_ms), time_or_never(one.repeat_age_ms), one.repeated_offset,
-         one.repeats});
+  for (const auto& one : response.emptied_partitions)
+    all.emptied[{one.topic, one.partition}] = one.end_offset;
 }
 
 }  // namespace
 
-void observe_readers(const ServiceParts& service, Requester& requester,
-                     std::vector<TopicPartition> partitions) {
-  const client::ClusterQuestion question = observing(service, std::move(partitions));
-  if (question.to_observe.empty()) return;
-  // The doctor sees from the next response how long a broker has observed.
-  requester.within(std::chrono::seconds(1))
-      .call_each(broker_ids(requester).value_or(std::set<std::int32_t>()), [&question](std::int32_t broker) {
-        return client::describe_cluster(question, client::node(broker));
-      });
-}
-
 Observations collect_observations(const ServiceParts& service, const Requester& requester,
-                                  const std::set<std::int32_t>& brokers,
-                                  std::vector<TopicPartition> partitions, std::int64_t steps_within_ms) {
-  client::ClusterQuestion question = observing(service, std::move(partitions));
-  question.with_observations = !service.clusters;
-  question.steps_within_ms = service.clusters ? 0 : steps_within_ms;
+                                  const std::set<std::int32_t>& brokers, std::int64_t steps_within_ms) {
+  const client::ClusterQuestion question{.with_observations = !service.clusters,
+                                         .steps_within_ms = service.clusters ? 0 : steps_within_ms};
   const auto ask = [&question](std::int32_t broker) {
     return client::describe_cluster(question, client::node(broker));
   };
@@ -113,7 +86,6 @@ Observations collect_observations(const ServiceParts& service, const Requester& 
       add_response(all, broker, std::move(*response), now_ms);
   }
   std::ranges::stable_sort(all.events, {}, &ClientEvent::time_ms);
-  std::erase_if(all.partitions, [](const auto& entry) { return entry.second.since_ms == 0; });
   return all;
 }
 

@@ -14,20 +14,6 @@
 
 namespace barnabas::services::cluster {
 
-// A connection that has fetched from an observed partition.
-struct PartitionReader {
-  std::string client_id, host;
-  std::int64_t fetched_ms = 0;
-  std::int64_t advanced_ms = 0;  // when it last got new records
-  // It has gone back to this offset so many times in a row.
-  std::int64_t repeated_ms = 0, repeated_offset = -1, repeats = 0;
-};
-
-struct ObservedPartition {
-  std::int64_t since_ms = 0;  // by its leader
-  std::vector<PartitionReader> readers = {};
-};
-
 // Work with the object store that fails repeatedly on a broker.
 struct StoreProblem {
   enum class Work : std::uint8_t { kCopy, kRead, kDelete, kStart, kBackup };  // as broker::StoreWork
@@ -60,22 +46,23 @@ struct Observations {
   std::map<std::int32_t, client::Error> failures = {};  // a broker of Apache Kafka is in neither list
   std::vector<ClientEvent> events = {};                 // the oldest first
   std::vector<std::pair<std::int32_t, DamagedReplica>> damages = {};  // with the broker
-  std::map<TopicPartition, ObservedPartition> partitions = {};
   std::vector<StoreProblem> store_problems = {};
   std::vector<DifferingReplica> differences = {};
   std::map<std::int32_t, ObservedNode> nodes = {};                 // one for each of `brokers`
   std::map<TopicPartition, std::vector<std::int32_t>> moves = {};  // with the replicas that are added
   std::set<std::string> needlessly_throttled = {};                 // topics
   std::vector<ClientEvent> steps = {};
+  std::map<TopicPartition, std::int64_t> emptied = {};  // the test controls have deleted the offsets below
+
+  std::int64_t emptied_below(const TopicPartition& partition) const {
+    const auto found = emptied.find(partition);
+    return found == emptied.end() ? 0 : found->second;
+  }
 };
 
-// Both have the brokers observe the readers of `partitions` for the next samples. In a proxy they ask for no
-// observations, because those would bypass its filters.
-void observe_readers(const ServiceParts& service, Requester& requester,
-                     std::vector<TopicPartition> partitions);
+// In a proxy it asks for no observations, because those would bypass its filters.
 Observations collect_observations(const ServiceParts& service, const Requester& requester,
                                   const std::set<std::int32_t>& brokers,
-                                  std::vector<TopicPartition> partitions,
                                   std::int64_t steps_within_ms = ClientEvents::kRecentMs);
 
 }  // namespace barnabas::services::cluster

@@ -7,7 +7,7 @@ namespace barnabas::services::cluster {
 namespace {
 
 constexpr std::int64_t kBacklogSamples = 6;
-constexpr std::size_t kMaxLagPoints = 120, kMaxDoubtful = 1000;
+constexpr std::size_t kMaxLagPoints = 120;
 
 struct ProgressStep {
   bool has_moved = false, is_behind = false;
@@ -19,10 +19,14 @@ ProgressStep follow_partition(PartitionProgress& kept, const GroupPosition& now,
   // A share group moves on while it waits for the acknowledgement of its first record.
   ProgressStep step{now.offset != kept.offset || (is_share && now.lag < kept.reported_lag)};
   const std::int64_t was_next = kept.next();
+  // An offset beyond the end was invalid, or belongs to an earlier topic of this name.
+  if (now.offset && kept.offset && *now.offset < *kept.offset && *kept.offset <= now.end.value_or(0)) {
+    kept.rewound_from = *kept.offset;
+    kept.rewound_to = *now.offset;
+    kept.rewound_ms = time_ms;
+  }
+  if (readable.earliest_offset < kept.lost_to) kept.lost_ms = 0;  // the topic was created again
   if (step.has_moved) {
-    std::shift_right(kept.waits_ms.begin(), kept.waits_ms.end(), 1);
-    kept.waits_ms.front() = kept.waiting_ms == 0 ? 0 : time_ms - kept.waiting_ms;
-    ++kept.commits;
     kept.waiting_ms = 0;
     kept.was_released = false;
   }
@@ -35,10 +39,7 @@ ProgressStep follow_partition(PartitionProgress& kept, const GroupPosition& now,
   kept.readable = readable;
   kept.reported_lag = now.lag;
   kept.is_held = now.end > readable.latest_offset;
-  if (step.has_moved) {
-    std::shift_right(kept.steps.begin(), kept.steps.end(), 1);
-    kept.steps.front() = step.read = std::max<std::int64_t>(kept.next() - was_next, 0);
-  }
+  if (step.has_moved) step.read = std::max<std::int64_t>(kept.next() - was_next, 0);
 
   const bool waits = kept.lag() > 0 && now.lag != 0;
   if (!waits || kept.waiting_ms == 0) kept.waiting_ms = waits ? time_ms : 0;
@@ -99,8 +100,10 @@ void follow_group(GroupProgress& kept, const GroupState& group, const ReadableRa
       own.owned_ms = time_ms;
     // A group keeps its offsets in a topic that it has given up.
     const bool is_wanted = kept.topics.empty() || kept.topics.contains(position.partition.topic);
-    if (is_empty && !is_share && is_wanted && own.deleted() > 0) {
-      own.lost = own.deleted();
+    // A single offset may be the marker of a transaction.
+    if (is_empty && !is_share && is_wanted && own.offset && own.readable.earliest_offset - *own.offset > 1) {
+      own.lost_from = *own.offset;
+      own.lost_to = own.readable.earliest_offset;
       own.lost_ms = time_ms;
     }
     if (!kept.topics.contains(position.partition.topic)) continue;
@@ -125,20 +128,6 @@ Progress follow_progress(const Progress& before, const GroupStates& groups, cons
     follow_group(kept, group, ranges, time_ms);
   }
   return progress;
-}
-
-std::vector<TopicPartition> doubtful_partitions(const Progress& progress) {
-  std::set<TopicPartition> found;
-  for (const auto& [id, group] : progress.groups) {
-    if (group.empty_ms != 0) continue;
-    for (const auto& [partition, own] : group.partitions) {
-      const bool rests = own.waiting_ms != 0 && own.waiting_ms < progress.time_ms;
-      if ((rests || own.deleted() > 0) && group.topics.contains(partition.topic) &&
-          found.size() < kMaxDoubtful)
-        found.insert(partition);
-    }
-  }
-  return {found.begin(), found.end()};
 }
 
 }  // namespace barnabas::services::cluster

@@ -2,7 +2,6 @@
 // stands for "never" or "not now".
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -20,16 +19,16 @@ using ReadableRanges = std::map<TopicPartition, OffsetRange>;
 struct PartitionProgress {
   std::optional<std::int64_t> offset = {};  // none: nothing is committed
   OffsetRange readable = {};
-  bool is_held = false;                       // by an open transaction
-  std::int64_t waiting_ms = 0;                // since when readable records have waited, without a commit
-  std::int64_t busy_ms = 0;                   // the last commit that was a step through a backlog
-  std::int64_t commits = 0;                   // samples that found another offset
-  std::array<std::int64_t, 3> waits_ms = {};  // how long records had waited before the last commits
-  std::array<std::int64_t, 3> steps = {};     // by how many offsets those commits moved
-  std::size_t owner = 0;                      // the hash of the last member's id
-  std::int64_t owned_ms = 0;                  // since when that member has had the partition
-  // Offsets that were deleted while the group had no member and had not read them.
-  std::int64_t lost = 0, lost_ms = 0;
+  bool is_held = false;         // by an open transaction
+  std::int64_t waiting_ms = 0;  // since when readable records have waited, without a commit
+  std::int64_t busy_ms = 0;     // the last commit that was a step through a backlog
+  std::size_t owner = 0;        // the hash of the last member's id
+  std::int64_t owned_ms = 0;    // since when that member has had the partition
+  // The offsets from `lost_from` to before `lost_to` were deleted while the group had no member and had not
+  // read them.
+  std::int64_t lost_from = 0, lost_to = 0, lost_ms = 0;
+  // The last commit that was lower than the one before it.
+  std::int64_t rewound_from = 0, rewound_to = 0, rewound_ms = 0;
 
   // Only for follow_progress().
   std::int64_t target = 0, samples_behind = 0;  // an earlier end of the log, and its age
@@ -38,10 +37,6 @@ struct PartitionProgress {
 
   std::int64_t next() const { return std::max(offset.value_or(0), readable.earliest_offset); }
   std::int64_t lag() const { return std::max<std::int64_t>(readable.latest_offset - next(), 0); }
-  // Unread offsets before the start of the log. A single one may be the marker of a transaction.
-  std::int64_t deleted() const {
-    return offset && readable.earliest_offset - *offset > 1 ? readable.earliest_offset - *offset : 0;
-  }
 };
 
 struct LagPoint {
@@ -67,9 +62,5 @@ struct Progress {
 
 Progress follow_progress(const Progress& before, const GroupStates& groups, const ReadableRanges& ranges,
                          std::int64_t time_ms);
-
-// The partitions in which members have made no commit although they should: at most 1,000. Only the
-// fetches tell whether such a member is stuck.
-std::vector<TopicPartition> doubtful_partitions(const Progress& progress);
 
 }  // namespace barnabas::services::cluster

@@ -5,7 +5,6 @@
 #include "services/admin/cluster/errors.h"
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/sampling/disks.h"
-#include "services/admin/cluster/sampling/observations.h"
 #include "services/admin/cluster/topics.h"
 
 namespace barnabas::services::cluster {
@@ -134,13 +133,10 @@ void Watch::take_sample(Requester& requester) {
   }
   auto disks = disk_uses(requester);
   if (disks) sample.disks = std::move(*disks);
-  ReleasableLock lock(mutex_);
+  const MutexLock lock(mutex_);
   // Other brokers would log a denial for each sample.
   if (!disks && disks.error().kind == ClusterError::Kind::kUnauthorized) is_standing_ = false;
   history_.add(std::move(sample));
-  const std::shared_ptr<const Progress> progress = history_.trends().progress;
-  lock.unlock();
-  if (disks) observe_readers(parts_, requester, doubtful_partitions(*progress));  // needs the same right
 }
 
 }  // namespace barnabas::services::cluster

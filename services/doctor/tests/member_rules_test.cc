@@ -1,0 +1,89 @@
+#include "services/doctor/member_rules.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace barnabas::services::doctor {
+namespace {
+
+class MemberRules : public testing::Test {
+ protected:
+  void join(std::vector<std::string> subscription, std::vector<TopicPartition> assignment) {
+    group.members.push_back({.member_id = "m",
+                             .client_id = "c",
+                             .client_host = "/host",
+                             .assignment = std::move(assignment),
+                             .topics = std::move(subscription)});
+  }
+  static ClientEvent step(ClientEvent::Kind kind, std::string subject, std::string detail = "") {
+    return {.kind = kind,
+            .time_ms = 9000,
+            .subject = std::move(subject),
+            .client_id = "c",
+            .host = "host",
+            .detail = std::move(detail),
+            .number = 5,
+            .topic = "a",
+            .first_ms = 1000,
+            .partitions = 1};
+  }
+
+  Group group{"g", "Stable"};
+  std::vector<Topic> topics{{.name = "a", .partitions = {Partition()}},
+                            {.name = "b", .partitions = {Partition()}}};
+};
+
+TEST_F(MemberRules, DifferentSubscriptionsNameTheTopicThatNobodyReads) {
+  join({"a"}, {{"a", 0}});
+  join({}, {});
+  EXPECT_FALSE(mixed_subscriptions(group, topics));
+  join({"b"}, {});
+  const Finding finding = mixed_subscriptions(group, topics).value_or(Finding());
+  EXPECT_EQ(finding.evidence,
+            "Topic b is in the subscription of 1 of 2 members. No member reads 1 of its partitions.");
+  EXPECT_TRUE(finding.is_note);
+  group.state = "PreparingRebalance";
+  EXPECT_FALSE(mixed_subscriptions(group, topics));
+}
+
+TEST_F(MemberRules, HiddenTopicsGiveNoFinding) {
+  join({"a", "hidden"}, {{"a", 0}});
+  join({"a"}, {{"hidden", 0}});
+  join({"a", "hidden"}, {});
+  EXPECT_FALSE(mixed_subscriptions(group, topics));
+  EXPECT_FALSE(idle_members(group, {}));
+}
+
+TEST_F(MemberRules, AMemberIsIdleOnlyWithTooFewPartitions) {
+  join({"a"}, {});
+  EXPECT_FALSE(idle_members(group, topics));
+  join({"a"}, {{"a", 0}});
+  EXPECT_THAT(idle_members(group, topics).value_or(Finding()).evidence,
+              testing::StartsWith("Topic a has 1 partition for 2 members."));
+}
+
+TEST_F(MemberRules, AStartAtTheEndCountsOnlyForAMemberAndWithOlderRecords) {
+  using enum ClientEvent::Kind;
+  std::vector steps{step(kFoundNoCommit, "g"), step(kFoundOffset, "", "the latest offset")};
+  EXPECT_TRUE(late_starts(steps).empty()) << "it only measures the lag";
+  steps.push_back(step(kSubscribed, "g"));
+  const TopicPartition partition{"a", 0};
+  EXPECT_EQ(skipped_records(late_starts(steps), {{partition, 4}}).size(), 1u);
+  EXPECT_TRUE(skipped_records(late_starts(steps), {{partition, 5}}).empty());
+  steps.push_back(step(kFoundOffset, "", "the earliest offset"));
+  EXPECT_TRUE(late_starts(steps).empty());
+}
+
+TEST_F(MemberRules, APartitionIsSharedOnlyByClientsThatCommitAtTheSameTime) {
+  std::vector steps(2, step(ClientEvent::Kind::kCommitted, "g", ", without being a member"));
+  steps[0].count = steps[1].count = 2;
+  EXPECT_TRUE(shared_partitions(steps).empty()) << "one client at two coordinators";
+  steps[1].client_id = "other";
+  EXPECT_EQ(shared_partitions(steps).size(), 1u);
+  steps[1].first_ms = 9500;
+  steps[1].time_ms = 9900;
+  EXPECT_TRUE(shared_partitions(steps).empty());
+}
+
+}  // namespace
+}  // namespace barnabas::services::doctor
