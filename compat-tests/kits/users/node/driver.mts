@@ -28,7 +28,7 @@ for await (const line of createInterface({ input: process.stdin })) {
     produce: async () => {
       const given: [string, string | null][] = Object.entries(call.headers ?? {});
       const headers = given.map(([key, value]): [string, Buffer | null] => [key, decoded(value)]);
-      const bytes = call.bytes && new DataView(Uint8Array.of(0, ...Buffer.from(call.bytes, "base64")).buffer, 1);
+      const bytes = call.bytes && new DataView(Uint8Array.fromBase64(`AAAA${call.bytes}`).buffer, 3);
       const place = await kafka.produce(topic, bytes || call.value, { ...call, headers });
       return [place.partition, place.offset];
     },
