@@ -91,7 +91,15 @@ std::optional<std::int32_t> LogElections::most_recent(const MetadataImage& image
     return keeper == logs.end() || one.log.last_epoch == keeper->log.last_epoch ||
            one.log.last_epoch_start >= keeper->log.end_offset;
   };
-  return std::ranges::find_if(logs, continues_keeper)->broker;
+  const Reported* best = &*std::ranges::find_if(logs, continues_keeper);
+  // An epoch without records adds nothing to a keeper's log of the same length, which may have later
+  // deletions.
+  if (best->log.last_epoch_start < best->log.end_offset || best->log.start_offset < 0) return best->broker;
+  for (const Reported& one : logs)
+    if (is_keeper(one) && one.log.end_offset == best->log.end_offset &&
+        one.log.damage_from >= one.log.damage_to && one.log.start_offset > best->log.start_offset)
+      best = &one;
+  return best->broker;
 }
 
 void LogElections::elect(const MetadataImage& image, const TopicImage& topic, std::int32_t number,

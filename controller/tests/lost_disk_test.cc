@@ -149,6 +149,18 @@ TEST_F(LostDisk, OfEqualLogsOneWithAllDeletionsLeads) {
   }
 }
 
+TEST_F(LostDisk, ALaterEpochWinsOverADeletionOnlyIfItHasRecords) {
+  for (const bool has_records : {false, true}) {
+    begin(3, 2);
+    starts = {{1, 0}, {2, 0}, {3, 3}};
+    logs[1] = {4, 10, has_records ? 11 : 10};
+    logs[2] = logs[3] = {0, 0, 10};
+    for (const std::int32_t broker : {1, 2, 3}) crash(broker);
+    for (const std::int32_t broker : {1, 2, 3}) restart(broker);
+    EXPECT_EQ(partition().leader, has_records ? 1 : 3);
+  }
+}
+
 TEST_F(LostDisk, ThePartitionWaitsForItsLastLeader) {
   begin(3, 2);
   for (const std::int32_t broker : {1, 2, 3}) crash(broker);
