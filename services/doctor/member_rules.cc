@@ -43,7 +43,7 @@ std::optional<Finding> mixed_subscriptions(const Group& group, std::span<const T
     const Topic* topic = topic_named(topics, name);
     if (topic == nullptr || subscribers >= members) continue;
     const std::int64_t unread = std::ssize(topic->partitions) - assigned_partitions(group, name);
-    // A topic with partitions that nobody reads is the better example.
+    // The finding names one topic, and prefers one with partitions that no member reads.
     if (finding && unread <= 0) continue;
     finding = Finding{
         .check = "mixed-subscriptions",

@@ -88,7 +88,7 @@ std::string records_of(const std::string& topic) {
                 for_terminal(reason)));
 }
 
-// A line with the bytes, and without the timestamp, so that retention begins anew.
+// Returns the line for the import. It omits the old timestamp, so that retention counts from now.
 std::string line_to_send(const json::Value& exported, const services::NewRecord& record) {
   json::Value line{{"key", exported.at("key")}, {"key_format", exported.at("key_format")}};
   if (record.partition) line["partition_id"] = *record.partition;

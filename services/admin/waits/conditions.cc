@@ -308,7 +308,7 @@ Missing missing_records(Job& job, Progress& progress) {
     job.fail(page.error());
     return {};
   }
-  // A record that nobody can decode takes nothing from the matches.
+  // A record that cannot be decoded does not end the wait, because other records may still match.
   question.allows_incomplete |= !page->lacks_registry;
   if (auto error = job.take(take_filter_error(question, *page))) progress.filter_error = std::move(*error);
   if (job.failed()) return {};
