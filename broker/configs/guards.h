@@ -1,6 +1,7 @@
 // The settings without which a broker lets more clients in, and their misspellings.
 #pragma once
 
+#include <cstdlib>
 #include <string_view>
 #include <utility>
 
@@ -25,7 +26,10 @@ inline std::string_view guard_like(std::string_view key) {
   for (const auto& [guard, mistake] : kGuards) {
     // In a variable, the underscore of a listener such as SASL_SSL becomes a dot.
     const bool has_dotted_listener = plain != key && plain.ends_with(guard);
-    if (plain == mistake || has_dotted_listener || edit_distance(plain, guard) <= 2) return guard;
+    // Each start asks for all its settings, so the lengths come first.
+    const bool has_typo =
+        std::abs(std::ssize(plain) - std::ssize(guard)) <= 2 && edit_distance(plain, guard) <= 2;
+    if (plain == mistake || has_dotted_listener || has_typo) return guard;
   }
   return {};
 }

@@ -3,11 +3,11 @@
 
 #include <pthread.h>
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <functional>
 #include <map>
 #include <memory>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "common/function_ref.h"
@@ -88,7 +88,7 @@ class Scheduler {
   Dice dice_;
   const int interruption_odds_;
   const Time longest_rest_;
-  std::unordered_map<const void*, Time> next_rests_;
+  boost::unordered_flat_map<const void*, Time> next_rests_;
   int until_interruption_ = 1;
   bool may_interrupt_ = true;
   Time now_{};
