@@ -4,7 +4,9 @@
 #include <optional>
 #include <utility>
 
+#include "common/encoding/base64.h"
 #include "network/http/client.h"
+#include "network/http/urls.h"
 #include "security/tls/renewed_tls.h"
 #include "tools/admin/own_connection.h"
 
@@ -31,7 +33,12 @@ Result<http::Response, std::string> ask_endpoint(std::string url, std::string me
                               .timeout = std::chrono::seconds(30),
                               .most_body_bytes = 16 << 20};
   const auto token = tools::own_variable("token");
-  if (token) request.headers.emplace_back("Authorization", "Bearer " + *token);
+  const std::string login = http::login_in(url);
+  if (!login.empty())
+    request.headers.emplace_back("Authorization",
+                                 "Basic " + base64_encode(as_bytes(login), Base64::kStandard));
+  else if (token)
+    request.headers.emplace_back("Authorization", "Bearer " + *token);
   const auto tls = security::RenewedTls::for_client([] {
     return security::read_tls_settings([](std::string_view) { return std::optional<std::string>(); });
   });
@@ -39,11 +46,15 @@ Result<http::Response, std::string> ask_endpoint(std::string url, std::string me
     request.secure = [&tls](int socket, const std::string& host) { return (*tls)->connect(socket, host); };
   auto response = http::fetch(std::move(request));
   if (!response) return unexpected(concat(response.error(), hint));
-  if (response->status == 401)
+  if (response->status != 401) return response;
+  if (!login.empty())
     return unexpected(
-        concat("The endpoint needs its token in the environment variable BARNABAS_TOKEN.",
-               token ? " It has refused this one; by default, each node has its own file admin.token." : ""));
-  return response;
+        "The endpoint has refused the user and password of its address. It knows users only with "
+        "admin.authentication=basic, or in a proxy with admin_authentication: basic.");
+  return unexpected(concat(
+      "The endpoint needs its token in the environment variable BARNABAS_TOKEN, or USER:PASSWORD@ in its "
+      "address.",
+      token ? " It has refused this token; by default, each node has its own file admin.token." : ""));
 }
 
 }  // namespace barnabas::apps
