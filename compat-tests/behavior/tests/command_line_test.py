@@ -466,36 +466,42 @@ def test_a_wait_does_not_take_the_groups_that_it_sees_for_all(new_service):
     shell("wait caught-up audit")
 
 
-@pytest.mark.parametrize("layout", ["one"])
-def test_a_wait_does_not_leave_out_a_topic_that_it_may_not_describe(new_service):
+def shell_with_a_secret(new_service):
     shell = Shell(new_service({**SETTINGS, "allow.everyone.if.no.acl.found": True,
                                "authorizer.class.name": AUTHORIZER}), "")
     for topic in ("orders", "secret"):
         shell(f"topic create {topic}")
+    return shell
+
+
+def hide_the_secret(shell):
+    shell.service.tool("acls", "--add", "--allow-principal", "User:root", "--operation", "All",
+                       "--topic", "secret")
+    eventually("the topic is hidden", lambda: "secret" not in shell("topic list"))
+
+
+@pytest.mark.parametrize("layout", ["one"])
+def test_a_wait_does_not_leave_out_a_topic_that_it_may_not_describe(new_service):
+    shell = shell_with_a_secret(new_service)
     shell("produce secret", "unread\n")
     with contextlib.closing(Consumer(shell.service.of_librdkafka(group_id="audit"))) as consumer:
         consumer.subscribe(["orders", "secret"])
         wait("it has partitions", lambda: consumer.poll(0.1) or consumer.assignment())
         consumer.pause(consumer.assignment())
-        shell.service.tool("acls", "--add", "--allow-principal", "User:root", "--operation", "All",
-                           "--topic", "secret")
-        eventually("the topic is hidden", lambda: "secret" not in shell("topic list"))
+        hide_the_secret(shell)
         for group in ("", "audit"):
             assert "authoriz" in shell.error(f"wait caught-up {group} --timeout 2").lower()
 
 
 @pytest.mark.parametrize("layout", ["one"])
 def test_a_wait_names_the_topics_in_which_it_has_seen_offsets(new_service):
-    shell = Shell(new_service({**SETTINGS, "allow.everyone.if.no.acl.found": True,
-                               "authorizer.class.name": AUTHORIZER}), "")
-    for topic in ("orders", "secret"):
-        shell(f"topic create {topic}")
+    shell = shell_with_a_secret(new_service)
     shell("group seek audit --to end -t orders,secret --allow-new-topics")
     assert json.loads(shell("wait caught-up audit -j"))["topic_names"] == ["orders", "secret"]
     shell("produce secret", "unread\n")
-    shell.service.tool("acls", "--add", "--allow-principal", "User:root", "--operation", "All",
-                       "--topic", "secret")
-    eventually("the topic is hidden", lambda: "secret" not in shell("topic list"))
+    shell("group seek spy --to end -t secret --allow-new-topics")
+    hide_the_secret(shell)
+    assert "that you may see" in shell.error("wait caught-up --groups spy --timeout 1")
     for group in ("", "audit"):
         assert shell(f"wait caught-up {group}").startswith("Caught up in orders. Offsets in topics that you")
     assert "authoriz" in shell.error("wait caught-up audit -t orders,secret").lower()

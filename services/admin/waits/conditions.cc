@@ -207,18 +207,23 @@ std::map<std::string, Readers> all_readers(Job& job) {
       job.fail({ClusterError::Kind::kUnauthorized, "This wait needs Describe on all groups."});
     require_all_seen(job, readers.topics);
   }
-  // A classic group is in this state between the first two requests of its first member.
-  std::erase_if(all, [](const auto& one) { return one.second.members == 0 && one.second.topics.empty(); });
   return all;
 }
 
 // Reads all positions before all ends. Both only rise, so if no position is below its end, there was an
 // instant at which no group had anything to read. `read_ends` gets the ends of the groups' topics.
 Missing unread_by_any(Job& job, cluster::Offsets& read_ends) {
-  const std::map<std::string, Readers> all = all_readers(job);
+  std::map<std::string, Readers> all = all_readers(job);
+  // A classic group is also in this state between the first two requests of its first member.
+  const auto is_unused = [](const auto& one) { return one.second.members == 0 && one.second.topics.empty(); };
   Missing missing;
-  for (const std::string& id : job.request.query_values("group"))
-    if (!all.contains(id)) missing.push_back(concat("Group ", id, " does not exist."));
+  for (const std::string& id : job.request.query_values("group")) {
+    if (!all.contains(id))
+      missing.push_back(concat("Group ", id, " does not exist."));
+    else if (is_unused(*all.find(id)))
+      missing.push_back(concat("Group ", id, " has no members, and no offsets that you may see."));
+  }
+  std::erase_if(all, is_unused);
   if (all.empty() && missing.empty()) missing.emplace_back("There is no group.");
   std::set<std::string> read;
   for (const auto& [id, readers] : all) {
