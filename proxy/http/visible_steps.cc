@@ -25,7 +25,8 @@ bool hides_subject(const FilterChain& filters, const Requester& who, const Clien
          hides_name(filters, who, kDescribeTransactions, Resource::kTransactionalId, step.subject);
 }
 
-// The timeline's filter writes "ADDRESS (PREFIX)". A text that was cut gives a prefix that nobody has.
+// The host of a tenant's step reads like "10.0.0.7 (ann.)", where "ann." is the tenant's prefix. If a long
+// text has lost its end, the result begins with " (", so that it matches no tenant.
 std::string_view prefix_in(std::string_view host) {
   const std::size_t open = host.find(" (");
   if (open == std::string_view::npos) return {};

@@ -43,6 +43,12 @@ void add_connections(Arrivals& arrivals, std::map<FetchConnection, std::string>&
 
 }  // namespace
 
+bool follows(const ClientEvent& range, const ClientEvent& member) {
+  const std::int64_t delay_ms = arrival_ms(&range) - arrival_ms(&member);
+  return (member.partitions & ClientEvent::bit_of(range.code)) != 0 && delay_ms >= 0 &&
+         delay_ms < kOneStartMs;
+}
+
 void add_groups_to_fetches(std::span<ClientEvent> steps) {
   using View = std::string_view;
   std::map<std::tuple<View, View, View, std::int32_t>, Arrivals> arrivals;

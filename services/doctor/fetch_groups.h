@@ -18,6 +18,9 @@ inline constexpr std::int64_t kClocksMs = 200;
 // competes for that start. Sets the subject of all its kFetchedRange steps to the group.
 void add_groups_to_fetches(std::span<ClientEvent> steps);
 
+// Whether the range began right after that new member got its partition.
+bool follows(const ClientEvent& range, const ClientEvent& member);
+
 inline bool names_group(const ClientEvent& step) {
   return step.about() == ClientEvent::About::kGroup ||
          (step.kind == ClientEvent::Kind::kFetchedRange && !step.subject.empty());

@@ -20,7 +20,7 @@ struct Finding {
   std::string_view check;  // a literal, such as "stuck-consumer"
   bool is_error = false;   // clients fail or wait now; otherwise a warning
   // Sentences: what is wrong, how the doctor knows, and what to do.
-  std::string summary, evidence, cure;
+  std::string summary = {}, evidence = {}, cure = {};
   std::optional<std::string> client = {};  // its id and host, or its transactional id
   std::optional<std::string> topic = {}, group = {}, transactional_id = {};
   std::optional<std::int32_t> broker_id = {};

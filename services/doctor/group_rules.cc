@@ -96,16 +96,19 @@ bool was_sent_records(const ClientEvent* range) {
   return range->partitions != 0;
 }
 
-// Other clients can have the id of a member, so the group's own fetches must have stopped below the start.
+// Whether the group's fetches have stopped below the start, at records that it had not read before.
 bool has_stopped_below(const GroupFacts& facts, const TopicPartition& partition, std::int64_t start) {
   const auto ranges = steps_of_group(facts, ClientEvent::Kind::kFetchedRange, partition);
+  const auto commits = steps_of_group(facts, ClientEvent::Kind::kFoundCommit, partition);
   return std::ranges::any_of(ranges, [&](const ClientEvent* range) {
-    return end_of(*range) < start && std::ranges::none_of(
-                                         ranges,
-                                         [&](const ClientEvent* other) {
-                                           return other->number <= end_of(*range) &&
-                                                  end_of(*other) > end_of(*range);
-                                         });
+    const auto continues = [&](const ClientEvent* other) {
+      return other->number <= end_of(*range) && end_of(*other) > end_of(*range);
+    };
+    const auto was_beyond = [&](const ClientEvent* commit) {
+      return commit->number >= start && commit->time_ms <= range->first_ms + kClocksMs;
+    };
+    return end_of(*range) < start && std::ranges::none_of(ranges, continues) &&
+           std::ranges::none_of(commits, was_beyond);
   });
 }
 
@@ -176,12 +179,13 @@ std::optional<Finding> failure_before_first_commit(const GroupFacts& facts, cons
   const std::int64_t restarts = restarts_since(facts, sent_ms);
   const bool cycles = restarts >= std::max<std::int64_t>(std::ssize(facts.group.members), 1) + 2;
   if (!is_gone && !cycles) return std::nullopt;
-  Finding finding = failure_of(
-      facts, departure, " ends before its first commit.",
-      concat("Its members have fetched records of topic ", departure.topic, ", but the group has no offset. ",
-             cycles        ? concat("They have left and returned ", restarts, " times.")
-             : missed_poll ? "Its last member left as soon as its max.poll.interval.ms had passed."
-                           : "Its last member timed out."));
+  Finding finding =
+      failure_of(facts, departure, " ends before its first commit.",
+                 concat("Its client id has fetched records of topic ", departure.topic,
+                        ", but the group has no offset. ",
+                        cycles        ? concat("They have left and returned ", restarts, " times.")
+                        : missed_poll ? "Its last member left as soon as its max.poll.interval.ms had passed."
+                                      : "Its last member timed out."));
   finding.topic = departure.topic;
   return finding;
 }

@@ -185,7 +185,7 @@ Reason reason_for(Start start) {
     case Start::kUnasked:
       return {"The doctor has seen no request of the later member for its group's commit.", kDoNotSeek};
     case Start::kBeforeCommit:
-      return {"The later member began before its group's commit.", kDoNotSeek};
+      return {"The later fetches began before the group's commit.", kDoNotSeek};
     case Start::kLostCommit:
       return {
           "The group had committed, but the later member found no commit.",
@@ -193,7 +193,7 @@ Reason reason_for(Start start) {
           "group or the topic is deleted. Raise that setting, or keep a consumer running."};
     case Start::kLastRecord:
       return {
-          "Both members committed the offset of the last record that they had got.",
+          "Both members committed the offset of the last record that was fetched.",
           "A commit names the next record to read. So commit the offset of the last finished record plus 1."};
     case Start::kNoProgress:
       return {"The earlier member committed nothing for them.",
@@ -204,7 +204,7 @@ Reason reason_for(Start start) {
     case Start::kMidway:
       break;
   }
-  return {"The earlier member had fetched beyond the commit that the later one found.",
+  return {"The earlier fetches went beyond the commit that the later member found.",
           "If it had only fetched ahead, or you have reset the offsets, nothing is wrong. Otherwise, commit "
           "when partitions are revoked, close "
           "the consumer before its process ends, and keep each poll within max.poll.interval.ms."};
@@ -252,6 +252,30 @@ std::map<std::string, ClientUse> groups_of(const TopicUse& topic) {
   return groups;
 }
 
+// Where the groups of connections are unknown, their number still tells that one of them has read again.
+std::optional<Finding> repeat_in_unknown_group(const TopicUse& topic, const ClientUse& client,
+                                               const std::map<std::string, ClientUse>& groups) {
+  const auto follows_restart = [&](const Repeat& one) {
+    if (one.is_of_one_connection() || (!one.earlier->subject.empty() && !one.later->subject.empty()))
+      return false;
+    return std::ranges::any_of(client.all(ClientEvent::Kind::kNewMember), [&](const ClientEvent* member) {
+      const ClientUse& group = groups.at(member->subject);
+      return follows(*one.later, *member) && !is_orderly(group, one, handover_of(group, one));
+    });
+  };
+  const Repeat repeat = last_repeat(client.all(ClientEvent::Kind::kFetchedRange), follows_restart,
+                                    std::max<std::size_t>(client.groups.size(), 1));
+  if (repeat.times == 0) return std::nullopt;
+  Finding finding = repeated_records(
+      topic, repeat, "One client id",
+      {concat("More connections fetched them than the id has groups, which is ", client.groups.size(),
+              ". The doctor cannot tell whose they are, because several began within 5 s."),
+       "If one of them has no group, or had only fetched ahead, nothing is wrong. Otherwise, give each "
+       "application its own client.id. The doctor then names the group and the reason."});
+  finding.group = std::nullopt;
+  return finding;
+}
+
 // Without the words that have a digit, such as the parts of a UUID or a time.
 std::string stem_of(std::string_view group) {
   const auto is_hex = [](unsigned char letter) { return std::isxdigit(letter) != 0; };
@@ -291,10 +315,13 @@ std::optional<Finding> changing_group(const TopicUse& topic, const ClientUse& cl
 
 Findings repeat_findings(const TopicUse& topic) {
   Findings findings;
-  for (const ClientUse& client : topic.clients)
+  const std::map<std::string, ClientUse> groups = groups_of(topic);
+  for (const ClientUse& client : topic.clients) {
     for (const auto rule : {going_back, repeat_outside_groups, changing_group})
       add(findings, rule(topic, client));
-  for (const auto& [name, group] : groups_of(topic)) add(findings, repeat_in_group(topic, group));
+    add(findings, repeat_in_unknown_group(topic, client, groups));
+  }
+  for (const auto& [name, group] : groups) add(findings, repeat_in_group(topic, group));
   return findings;
 }
 

@@ -77,7 +77,7 @@ std::map<std::string, TopicUse> uses_of_topics(std::span<const ClientEvent> step
 }
 
 std::string reader_text(const std::optional<std::string>& group) {
-  return group ? concat("Group ", *group) : "A consumer";
+  return group ? concat("A consumer with the client id of group ", *group) : "A consumer";
 }
 
 }  // namespace barnabas::services::doctor

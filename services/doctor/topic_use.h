@@ -52,7 +52,7 @@ struct TopicUse {
 // Of the topics that the steps name, by name. They have no logs yet, and point into `steps`.
 std::map<std::string, TopicUse> uses_of_topics(std::span<const ClientEvent> steps, std::int64_t now_ms);
 
-// "Group billing", or "A consumer".
+// Who has fetched. It claims only the client id, because another program can fetch while a member pauses.
 std::string reader_text(const std::optional<std::string>& group);
 
 }  // namespace barnabas::services::doctor

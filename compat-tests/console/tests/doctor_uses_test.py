@@ -88,6 +88,31 @@ def test_another_program_with_the_client_id_of_a_member(service, name):
 
 
 @ONE_NODE
+def test_groups_that_start_together_with_one_client_id(service, name):
+    create(service, name)
+    write(service, name, TEN)
+    for _ in range(2):
+        assert findings(service.endpoints, name, 120) == []
+        with consumer_of(service, name) as billing, consumer_of(service, name, group_id=f"{name}-mail") as mail:
+            for consumer in (billing, mail):
+                assert len(consumer.consume(10, 30)) == 10
+                consumer.poll(0.3)
+    assert "than the id has groups, which is 2" in evidence(service, "repeated-records", name)
+
+
+@ONE_NODE
+def test_a_reader_that_assigns_itself_an_offset_before_its_commit(service, name):
+    create(service, name)
+    write(service, name, TEN)
+    for _ in range(2):
+        with consumer_of(service, name, 0, fetch_wait_max_ms=10) as consumer:
+            assert len(consumer.consume(10, 30)) == 10
+            consumer.poll(0.3)
+            consumer.commit(asynchronous=False)
+    assert "did not ask for its commit" in evidence(service, "repeated-records", name)
+
+
+@ONE_NODE
 def test_a_record_that_is_sent_to_a_dead_process_is_no_repeat(service, name):
     create(service, name)
     settings = {"client_id": name, "session_timeout_ms": 6000, "fetch_wait_max_ms": 20_000}
@@ -140,6 +165,12 @@ def test_a_tenant_gets_the_notes_about_its_own_clients_alone(stack, tmp_path):
     assert notes(user="ann:ann") == [("repeated-records", "orders", "billing")]
     assert notes(user="bob:bob") == []
     assert notes() == [("repeated-records", "users.ann.orders", "users.ann.billing")]
+    told = {login: doctor("--url", proxy.http.replace("://", f"://{login}@"))
+            for login in ("ann:%61nn", "bob:bob", "bob:wrong")}
+    assert "group billing fetched records of topic orders" in " ".join(told["ann:%61nn"].stdout.split())
+    assert "no findings" in told["bob:bob"].stdout
+    assert "refused the user" in told["bob:wrong"].stderr
+    assert "wrong" not in told["bob:wrong"].stderr
 
 
 @pytest.mark.parametrize("layout", ["one"])

@@ -57,6 +57,9 @@ class GroupRules : public testing::Test {
                                 .topic = "t",
                                 .count = received,
                                 .partitions = 1});
+    if (found_commit)
+      observed.steps.push_back(
+          {ClientEvent::Kind::kFoundCommit, 0, "g", "c", "host", "", 0, *found_commit, "t"});
     if (commit_ms != 0)
       observed.steps.push_back({ClientEvent::Kind::kCommitted, commit_ms, "g", "c", "host", "", 0, 0, "t"});
     return diagnose(
@@ -79,6 +82,7 @@ class GroupRules : public testing::Test {
   bool fetches = true;  // the timeline shows it for partition 0
   std::string fetching_group = "g";
   std::int64_t fetched_ms = 0, received = 20, commit_ms = 0;
+  std::optional<std::int64_t> found_commit;  // before the fetches
   std::vector<ClientEvent> causes;
   cluster::Progress progress;
   cluster::Observations observed;
@@ -383,6 +387,10 @@ TEST_F(GroupRules, AMemberHasLostRecordsOnlyIfItsFetchWasBelowTheStart) {
   observed.events.push_back({ClientEvent::Kind::kDeletedOffset, now_ms, "t", "other", "host", "", 0, 30});
   EXPECT_TRUE(diagnoses().empty());
   observed.events.back().client_id = "c";
+  EXPECT_EQ(only().check, "lost-records");
+  found_commit = 50;
+  EXPECT_TRUE(diagnoses().empty()) << "the group had read these records before";
+  found_commit = 5;
   EXPECT_EQ(only().check, "lost-records");
   received = 55;
   EXPECT_TRUE(diagnoses().empty()) << "another program with its client id has asked";

@@ -208,19 +208,35 @@ TEST_F(UseRules, AProgramThatStartsWithAMemberOfItsIdLeavesTheGroupUnknown) {
   EXPECT_THAT(checks(), IsEmpty());
   join();
   fetch(0, 10);
-  EXPECT_THAT(checks(), IsEmpty()) << "either connection may have been the first member's";
+  EXPECT_EQ(only("repeated-records").group, std::nullopt) << "either connection may have been the member's";
 }
 
-TEST_F(UseRules, GroupsThatStartTogetherWithOneIdAreNotToldApart) {
-  for (int round = 0; round < 2; ++round) {
-    now_ms += 6000;
-    for (const char* name : {"billing", "mail"}) {
-      group = name;
-      join(std::nullopt, 0);
-    }
+TEST_F(UseRules, ARepeatClaimsOnlyTheClientIdBecauseTheMembersMayHavePaused) {
+  for (int start = 0; start < 2; ++start) {
+    join(10);
     fetch(0, 10);
   }
+  const Finding finding = only("repeated-records");
+  EXPECT_THAT(finding.summary, testing::StartsWith("A consumer with the client id of group g fetched"));
+  EXPECT_THAT(finding.evidence, testing::Not(HasSubstr("member")));
+}
+
+TEST_F(UseRules, GroupsThatStartTogetherWithOneIdMayEachGetARecordOnce) {
+  for (const char* name : {"billing", "mail"}) {
+    group = name;
+    join(std::nullopt, 0);
+  }
+  fetch(0, 10);
+  fetch(0, 10);
   EXPECT_THAT(checks(), IsEmpty());
+  join();
+  fetch(0, 10);
+  const Finding finding = only("repeated-records");
+  EXPECT_EQ(finding.group, std::nullopt);
+  EXPECT_THAT(finding.evidence, HasSubstr("than the id has groups, which is 2"));
+  step(kCommitted, 4).first_ms -= 5000;
+  step(kSignedOff);
+  EXPECT_THAT(checks(), IsEmpty()) << "it has committed and closed, and had only fetched ahead";
 }
 
 TEST_F(UseRules, TheErrorOfAnotherProgramIsNotThatOfTheGroup) {
@@ -274,8 +290,8 @@ TEST_F(UseRules, RepeatsNameWhatTheCommitsShow) {
       reason_after(std::nullopt, 0),
       HasSubstr("10 offsets came again, from offset 0 of partition 0. The earlier member committed nothing"));
   EXPECT_THAT(reason_after(9, 9), HasSubstr("committed the offset of the last record"));
-  EXPECT_THAT(reason_after(10, 0), HasSubstr("began before its group's commit"));
-  EXPECT_THAT(reason_after(4, 4), HasSubstr("fetched beyond the commit"));
+  EXPECT_THAT(reason_after(10, 0), HasSubstr("began before the group's commit"));
+  EXPECT_THAT(reason_after(4, 4), HasSubstr("went beyond the commit"));
   step(kRefusedInGroup, 0, "OffsetCommit").code = protocol::wire(protocol::ErrorCode::kUnknownMemberId);
   EXPECT_THAT(only("repeated-records").evidence, HasSubstr("UNKNOWN_MEMBER_ID"));
   step(kSignedOff);
