@@ -104,20 +104,17 @@ std::optional<std::int64_t> InSyncReplicas::highest_follower_end(std::int64_t no
   return highest;
 }
 
-// A successor is among the silent replicas, and so are the followers that it needs for a commit.
+// One silent replica that may lead is enough for a successor. Its commits need no other replica after a
+// reassignment or a change of min.insync.replicas, which this broker may not have seen.
 bool InSyncReplicas::is_followed(FetchesSince& fetches, std::int64_t now_ms, std::int32_t min_in_sync) const {
-  std::size_t silent = 0;
-  bool may_lead = false;
+  bool may_have_successor = false;
   for (const Follower& follower : followers_) {
     const std::int64_t last_ms = follower.last_request_ms();
-    if (last_ms > fetches.asked_ms &&
-        last_ms > fetches.first_ms.try_emplace(follower.broker, now_ms).first->second)
-      continue;
-    ++silent;
-    may_lead |= counts(follower.broker) || is_short_of(min_in_sync);
+    const bool has_fetched = last_ms > fetches.asked_ms &&
+                             last_ms > fetches.first_ms.try_emplace(follower.broker, now_ms).first->second;
+    may_have_successor |= !has_fetched && (counts(follower.broker) || is_short_of(min_in_sync));
   }
-  // A reassignment may have ended meanwhile, and then fewer replicas suffice.
-  return !may_lead || silent < required(min_in_sync, followers_.size() + 1 - removing_.size());
+  return !may_have_successor;
 }
 
 bool InSyncReplicas::has_enough_complete(std::int32_t min_in_sync) const {

@@ -95,17 +95,6 @@ TEST_F(InSyncReplicasTest, ANewLeaderAwaitsOnlyTheFollowersInSync) {
   EXPECT_FALSE(replicas.awaits_follower());
 }
 
-TEST_F(InSyncReplicasTest, TheOnlyTargetOfAMoveMayHaveCommittedAlone) {
-  controller::PartitionImage moving = image_of({1, 2, 3}, 8);
-  moving.removing_replicas = {1, 2};
-  replicas.update(moving, now);
-  FetchesSince asked{now++};
-  for (int round = 0; round < 3; ++round, ++now) {
-    fetch(2, 110);
-    EXPECT_FALSE(replicas.is_followed(asked, now, 2));
-  }
-}
-
 TEST_F(InSyncReplicasTest, OnlyLaterFetchesRuleOutASuccessor) {
   fetch(2, 110);
   fetch(3, 110);
@@ -116,10 +105,9 @@ TEST_F(InSyncReplicasTest, OnlyLaterFetchesRuleOutASuccessor) {
     EXPECT_FALSE(replicas.is_followed(asked, now++, 2)) << "The first fetch of each may be old";
   }
   fetch(2, 110);
-  EXPECT_TRUE(replicas.is_followed(asked, now, 2));
-  EXPECT_FALSE(replicas.is_followed(asked, now, 1));  // broker 3 could commit alone
+  EXPECT_FALSE(replicas.is_followed(asked, now, 2)) << "After a reassignment, broker 3 could commit alone";
   replicas.update(image_of({1, 2}, 8), now);
-  EXPECT_TRUE(replicas.is_followed(asked, now, 1));
+  EXPECT_TRUE(replicas.is_followed(asked, now, 2));
   replicas.update(image_of({1}, 9), now);
   asked = {now};
   EXPECT_FALSE(replicas.is_followed(asked, now, 2));  // an eligible replica could lead

@@ -27,9 +27,13 @@ def cluster(new_cluster):
     return made
 
 
-def replace_coordinator(cluster):
-    moves = [{"Name": "__consumer_offsets", "Partitions": [{"PartitionIndex": 0, "Replicas": [2, 3]}]}]
+def move_offsets(cluster, replicas):
+    moves = [{"Name": "__consumer_offsets", "Partitions": [{"PartitionIndex": 0, "Replicas": replicas}]}]
     calls.ask(cluster[2].address, "AlterPartitionReassignments", {"TimeoutMs": 5000, "Topics": moves}, 0)
+
+
+def replace_coordinator(cluster):
+    move_offsets(cluster, [2, 3])
     commit(cluster[2], 2)
 
 
@@ -47,6 +51,17 @@ def test_no_old_offset_is_stable_after_a_fast_takeover(cluster):
     assert stable_offset(cluster[1]) == (0, 0, 1)
     cluster.network.cut(way for way in cluster.network.all_directions() if cluster[1].host in way)
     replace_coordinator(cluster)
+    assert stable_offset(cluster[1]) == (NOT_COORDINATOR, UNSTABLE_OFFSET_COMMIT, -1)
+
+
+def test_no_old_offset_is_stable_after_a_move_to_the_only_follower(new_cluster):
+    cluster = new_cluster("sole", (1, 2, 3, 9), {**REPLICATED, "offsets.topic.num.partitions": 1}).start()
+    cluster.create("__consumer_offsets", [1, 2])
+    cluster.create("orders", [2, 3])
+    commit(cluster[1], 1)
+    cluster.network.cut(way for way in cluster.network.all_directions() if cluster[1].host in way)
+    move_offsets(cluster, [2])
+    commit(cluster[2], 2)
     assert stable_offset(cluster[1]) == (NOT_COORDINATOR, UNSTABLE_OFFSET_COMMIT, -1)
 
 
