@@ -27,7 +27,8 @@ using DoctorReply = Result<services::report::Reply, std::string>;
 tools::Options doctor_options(tools::Arguments arguments) {
   return tools::own_options(
       "Finds problems of a cluster and of its clients. Asks the HTTP endpoint of a broker or proxy, with the "
-      "token in the environment variable BARNABAS_TOKEN; with --bootstrap-server, examines any Kafka cluster "
+      "token in the environment variable BARNABAS_TOKEN, or as the user in http://USER:PASSWORD@HOST:PORT. "
+      "With --bootstrap-server, examines any Kafka cluster "
       "itself. Exits with 1 if there is a warning or an error, or a check has failed.",
       {kUrl,
        {"watch", "seconds", "With --bootstrap-server: how long the cluster is observed. Default: 5."},
@@ -55,9 +56,9 @@ tools::Options clients_options(tools::Arguments arguments) {
       arguments);
 }
 
-DoctorReply get_from_endpoint(const std::string& url, const std::string& target) {
-  auto response =
-      ask_endpoint(url, "GET", target, ". --url names another endpoint, --bootstrap-server a Kafka cluster.");
+DoctorReply get_from_endpoint(const Endpoint& endpoint, const std::string& target) {
+  auto response = ask_endpoint(endpoint, "GET", target,
+                               ". --url names another endpoint, --bootstrap-server a Kafka cluster.");
   if (!response) return unexpected(std::move(response.error()));
   return services::report::Reply{response->status, std::move(response->body)};
 }
@@ -107,10 +108,11 @@ int write_bundle(const tools::Options& options, const std::string& query) {
     cluster.emplace(OwnConnection(options), "barnabas-doctor");
     sources.push_back({"", std::bind_front(ask_router, std::cref(cluster->router()))});
   }
-  for (const std::string& url : options.values("url"))
-    sources.push_back({url, std::bind_front(get_from_endpoint, url)});
-  if (sources.empty())
-    sources.push_back({endpoint_url(options), std::bind_front(get_from_endpoint, endpoint_url(options))});
+  const auto add_source = [&sources](const Endpoint& endpoint) {
+    sources.push_back({endpoint.url, std::bind_front(get_from_endpoint, endpoint)});
+  };
+  for (const std::string& address : options.values("url")) add_source(endpoint_at(address, options));
+  if (sources.empty()) add_source(endpoint_of(options));
   const auto bundle = services::doctor::make_bundle(sources, query);
   if (!bundle) {
     tools::print_error_line("The doctor cannot examine the cluster: ", bundle.error());
@@ -134,10 +136,10 @@ int print_findings(tools::Arguments arguments) {
   const std::int32_t patience = seconds_of(options, "patience", 120);
   const std::string query = concat("/findings?patience_seconds=", patience);
   if (options.has("bundle")) return write_bundle(options, query);
-  const std::string url = endpoint_url(options);
-  const auto report = is_direct ? examine_cluster(options, query)
-                                : services::report::make_report(std::bind_front(get_from_endpoint, url),
-                                                                query, services::report::add_findings);
+  const auto report =
+      is_direct ? examine_cluster(options, query)
+                : services::report::make_report(std::bind_front(get_from_endpoint, endpoint_of(options)),
+                                                query, services::report::add_findings);
   if (!report) {
     tools::print_error_line("The doctor cannot examine the cluster: ", report.error());
     return EXIT_FAILURE;
@@ -169,7 +171,7 @@ int print_timeline(tools::Arguments arguments) {
   else if (options.has("command-config"))
     options.refuse("--command-config needs --bootstrap-server.");
   const auto get = [&](const std::string& target) {
-    return cluster ? ask_router(cluster->router(), target) : get_from_endpoint(endpoint_url(options), target);
+    return cluster ? ask_router(cluster->router(), target) : get_from_endpoint(endpoint_of(options), target);
   };
   const auto report = services::report::make_report(get, route, services::report::add_timeline);
   if (report)

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/encoding/base64.h"
+#include "common/strings/text.h"
 #include "network/http/client.h"
 #include "network/http/urls.h"
 #include "security/tls/renewed_tls.h"
@@ -12,9 +13,26 @@
 
 namespace barnabas::apps {
 
-std::string endpoint_url(const tools::Options& options) {
-  return options.optional(kUrl.name).value_or(
-      tools::own_variable(kUrl.name).value_or("http://127.0.0.1:9080"));
+Endpoint endpoint_at(std::string_view address, const tools::Options& options) {
+  address = trim(address);
+  if (address.ends_with('/')) address.remove_suffix(1);
+  std::string_view scheme = "http://";
+  if (const std::size_t colon = address.find(':');
+      colon != std::string_view::npos && address.substr(colon).starts_with("://")) {
+    scheme = address.substr(0, colon + 3);
+    address.remove_prefix(scheme.size());
+  }
+  const std::size_t at = address.rfind('@');
+  if (at == std::string_view::npos) return {concat(scheme, address)};
+  const auto login = http::percent_decode(address.substr(0, at));
+  if (!login) options.refuse("In the user and password of an endpoint, write % as %25.");
+  return {concat(scheme, address.substr(at + 1)), *login};
+}
+
+Endpoint endpoint_of(const tools::Options& options) {
+  return endpoint_at(
+      options.optional(kUrl.name).value_or(tools::own_variable(kUrl.name).value_or("http://127.0.0.1:9080")),
+      options);
 }
 
 bool asks_brokers(const tools::Options& options) {
@@ -24,16 +42,14 @@ bool asks_brokers(const tools::Options& options) {
          (!has_url && !tools::own_variable(kUrl.name) && tools::own_variable(tools::kBrokers.name));
 }
 
-Result<http::Response, std::string> ask_endpoint(std::string url, std::string method,
+Result<http::Response, std::string> ask_endpoint(const Endpoint& endpoint, std::string method,
                                                  const std::string& target, std::string_view hint) {
-  if (url.ends_with('/')) url.pop_back();
-  if (!url.contains("://")) url.insert(0, "http://");
+  const auto& [url, login] = endpoint;
   http::ClientRequest request{.url = url + target,
                               .method = std::move(method),
                               .timeout = std::chrono::seconds(30),
                               .most_body_bytes = 16 << 20};
   const auto token = tools::own_variable("token");
-  const std::string login = http::login_in(url);
   if (!login.empty())
     request.headers.emplace_back("Authorization",
                                  "Basic " + base64_encode(as_bytes(login), Base64::kStandard));
@@ -51,10 +67,9 @@ Result<http::Response, std::string> ask_endpoint(std::string url, std::string me
     return unexpected(
         "The endpoint has refused the user and password of its address. It knows users only with "
         "admin.authentication=basic, or in a proxy with admin_authentication: basic.");
-  return unexpected(concat(
-      "The endpoint needs its token in the environment variable BARNABAS_TOKEN, or USER:PASSWORD@ in its "
-      "address.",
-      token ? " It has refused this token; by default, each node has its own file admin.token." : ""));
+  return unexpected(
+      concat("The endpoint needs its token in the environment variable BARNABAS_TOKEN.",
+             token ? " It has refused this one; by default, each node has its own file admin.token." : ""));
 }
 
 }  // namespace barnabas::apps

@@ -10,17 +10,24 @@
 
 namespace barnabas::apps {
 
-inline constexpr tools::Option kUrl{
-    "url", "URL",
-    "The HTTP endpoint: http://[user:password@]host:port. Default: BARNABAS_URL, or http://127.0.0.1:9080."};
+inline constexpr tools::Option kUrl{"url", "URL",
+                                    "The HTTP endpoint. Default: BARNABAS_URL, or http://127.0.0.1:9080."};
 
-std::string endpoint_url(const tools::Options& options);
+struct Endpoint {
+  std::string url;         // without the login, so that it may be printed
+  std::string login = {};  // USER:PASSWORD
+};
+
+// The last "@" ends the login, so a password needs an escape only for "%". Refuses an invalid escape.
+Endpoint endpoint_at(std::string_view address, const tools::Options& options);
+// The one that the option, the variable or the default names.
+Endpoint endpoint_of(const tools::Options& options);
 // Whether the user has named brokers instead of an endpoint. Options count before variables.
 bool asks_brokers(const tools::Options& options);
 
-// Sends the login in `url` or else the token in BARNABAS_TOKEN, and blocks. The error is for the user; it
-// ends with `hint` if nothing has answered.
-Result<http::Response, std::string> ask_endpoint(std::string url, std::string method,
+// Sends the login or else the token in BARNABAS_TOKEN, and blocks. The error is for the user; it ends with
+// `hint` if nothing has answered.
+Result<http::Response, std::string> ask_endpoint(const Endpoint& endpoint, std::string method,
                                                  const std::string& target, std::string_view hint);
 
 }  // namespace barnabas::apps

@@ -31,12 +31,13 @@ int reset_cluster(tools::Arguments arguments) {
   std::string target = options.has("empty") ? "/barnabas/v1/test/empty" : "/barnabas/v1/test/reset";
   for (const std::string& topic : options.values("keep"))
     target += concat(target.contains('?') ? '&' : '?', "keep=", http::percent_encode(topic));
+  // The test controls take no password, so the token goes in place of a login.
   const auto response =
-      ask_endpoint(endpoint_url(options), "POST", target, ". --url names another endpoint.");
+      ask_endpoint({endpoint_of(options).url}, "POST", target, ". --url names another endpoint.");
   if (response && response->status == 200) return EXIT_SUCCESS;
   tools::print_error_line("The reset has failed: ", response ? tools::reason_of(*response) : response.error(),
                           response && response->status == 404 && !response->body.contains("There is no topic")
-                              ? " The cluster needs the setting barnabas.test.controls=true."
+                              ? " It needs the endpoint of a broker with barnabas.test.controls=true."
                               : "");
   return EXIT_FAILURE;
 }

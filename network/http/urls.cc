@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <boost/url/encode.hpp>
-#include <boost/url/parse.hpp>
 #include <boost/url/pct_string_view.hpp>
 #include <boost/url/rfc/unreserved_chars.hpp>
 #include <ranges>
@@ -35,11 +34,6 @@ std::optional<std::vector<std::pair<std::string, std::string>>> parse_query(std:
     pairs.emplace_back(std::move(*name), std::move(*value));
   }
   return pairs;
-}
-
-std::string login_in(std::string_view url) {
-  const auto parts = boost::urls::parse_uri(url);
-  return parts ? parts->userinfo() : std::string();
 }
 
 std::optional<std::string> path_of_file_url(std::string_view url) {

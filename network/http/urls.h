@@ -15,9 +15,6 @@ std::string percent_encode(std::string_view text);
 std::optional<std::string> percent_decode(std::string_view text);
 // The names and values of "a=1&b=x+y", in their order; nullopt for an invalid escape.
 std::optional<std::vector<std::pair<std::string, std::string>>> parse_query(std::string_view query);
-// "USER:PASSWORD" of an address, without escapes; empty if it has none, or is no URL.
-std::string login_in(std::string_view url);
-
 // The path of "file:/a", "file:///a" or "file://localhost/a", without escapes; nullopt for other texts.
 std::optional<std::string> path_of_file_url(std::string_view url);
 
