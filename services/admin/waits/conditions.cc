@@ -5,6 +5,7 @@
 
 #include "common/strings/text.h"
 #include "services/admin/cluster/cluster.h"
+#include "services/admin/cluster/coordinators.h"
 #include "services/admin/cluster/groups.h"
 #include "services/admin/cluster/offsets.h"
 #include "services/admin/cluster/records.h"
@@ -86,7 +87,7 @@ std::vector<Topic> wanted_topics(Job& job, const std::set<std::string>& own, Mis
   }
   if (job.failed()) return {};
   if (names.empty()) {
-    missing.emplace_back("The group has no partitions.");
+    missing.emplace_back("The group has no partitions that you may see.");
     return {};
   }
   std::vector<Topic> topics = job.call(cluster::find_topics, names);
@@ -177,11 +178,21 @@ void add_unread(Job& job, const Readers& readers, std::string_view who, const Lo
   }
 }
 
+// Describe on the cluster lists all groups, but the descriptions leave out those that the user may not see.
+void add_undescribed(Job& job, const std::set<std::string>& known, Missing& missing) {
+  for (const auto& [type, by_coordinator] : job.call(cluster::list_groups))
+    for (const auto& [coordinator, ids] : by_coordinator)
+      for (const std::string& id : ids)
+        if (!known.contains(id))
+          missing.push_back(concat("Group ", id, " is new, or you may not describe it or its topics."));
+}
+
 // The groups that read records, with their positions, except those that the query leaves out.
-std::map<std::string, Readers> all_readers(Job& job) {
+std::map<std::string, Readers> all_readers(Job& job, Missing& missing) {
   // A proxy shows the groups that its own user may see. A node and a command must find all.
+  const bool is_command = job.service.node == nullptr && !job.service.clusters;
   if (job.service.authorizer() != nullptr) job.call(cluster::check_rights);
-  if (job.service.node == nullptr && !job.service.clusters) {
+  if (is_command) {
     auto allowed = cluster::check_rights(job.requester);
     if (!allowed && allowed.error().kind == ClusterError::Kind::kUnauthorized)
       allowed.error().message =
@@ -195,12 +206,18 @@ std::map<std::string, Readers> all_readers(Job& job) {
     for (const GroupMember& member : group.members)
       readers.topics.insert(member.topics.begin(), member.topics.end());
   };
-  for (const Group& group : job.call(cluster::groups))
+  const std::vector<std::string> excepted = job.request.query_values("except");
+  std::set<std::string> known(excepted.begin(), excepted.end());
+  for (const Group& group : job.call(cluster::groups)) {
+    known.insert(group.group_id);
     if (group.protocol_type.empty() || group.protocol_type == "consumer") add(group);
+  }
   for (const ShareGroup& group : job.call(cluster::share_groups)) add(group);
   for (const StreamsGroupInfo& group : job.call(cluster::streams_groups))
     all[group.group_id] = readers_of(group);
-  for (const std::string& id : job.request.query_values("except")) all.erase(id);
+  for (const auto& [id, readers] : all) known.insert(id);
+  if (is_command) add_undescribed(job, known, missing);
+  for (const std::string& id : excepted) all.erase(id);
   for (auto& [id, readers] : all) {
     add_positions(job, id, readers);
     if (!job.sees(ResourceType::kGroup, id))
@@ -213,18 +230,23 @@ std::map<std::string, Readers> all_readers(Job& job) {
 // Reads all positions before all ends. Both only rise, so if no position is below its end, there was an
 // instant at which no group had anything to read. `read_ends` gets the ends of the groups' topics.
 Missing unread_by_any(Job& job, cluster::Offsets& read_ends) {
-  std::map<std::string, Readers> all = all_readers(job);
+  Missing missing;
+  std::map<std::string, Readers> all = all_readers(job, missing);
+  if (!missing.empty()) return missing;
   // A classic group is also in this state between the first two requests of its first member.
   const auto is_unused = [](const auto& one) { return one.second.members == 0 && one.second.topics.empty(); };
-  Missing missing;
   for (const std::string& id : job.request.query_values("group")) {
-    if (!all.contains(id))
+    if (std::ranges::count(job.request.query_values("except"), id) > 0)
+      job.refuse(concat("Group ", id, " cannot be both awaited and left out."));
+    else if (!all.contains(id))
       missing.push_back(concat("Group ", id, " does not exist."));
     else if (is_unused(*all.find(id)))
       missing.push_back(concat("Group ", id, " has no members, and no offsets that you may see."));
   }
-  std::erase_if(all, is_unused);
-  if (all.empty() && missing.empty()) missing.emplace_back("There is no group.");
+  const bool has_unused = std::erase_if(all, is_unused) > 0;
+  if (all.empty() && missing.empty())
+    missing.emplace_back(has_unused ? "There is no group with members, or with offsets that you may see."
+                                    : "There is no group.");
   std::set<std::string> read;
   for (const auto& [id, readers] : all) {
     read.insert(readers.topics.begin(), readers.topics.end());
