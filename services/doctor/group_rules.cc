@@ -101,13 +101,18 @@ bool has_stopped_below(const GroupFacts& facts, const TopicPartition& partition,
   const auto ranges = steps_of_group(facts, ClientEvent::Kind::kFetchedRange, partition);
   const auto commits = steps_of_group(facts, ClientEvent::Kind::kFoundCommit, partition);
   return std::ranges::any_of(ranges, [&](const ClientEvent* range) {
-    const auto continues = [&](const ClientEvent* other) {
-      return other->number <= end_of(*range) && end_of(*other) > end_of(*range);
+    // A connection without a known group can be the member's.
+    const auto continues = [&](const ClientEvent& other) {
+      const bool may_be_own = other.subject.empty()
+                                  ? other.client_id == range->client_id && other.host == range->host
+                                  : other.subject == range->subject;
+      return other.kind == range->kind && other.topic == range->topic && other.code == range->code &&
+             may_be_own && other.number <= end_of(*range) && end_of(other) > end_of(*range);
     };
     const auto was_beyond = [&](const ClientEvent* commit) {
       return commit->number >= start && commit->time_ms <= range->first_ms + kClocksMs;
     };
-    return end_of(*range) < start && std::ranges::none_of(ranges, continues) &&
+    return end_of(*range) < start && std::ranges::none_of(facts.observed.steps, continues) &&
            std::ranges::none_of(commits, was_beyond);
   });
 }
@@ -183,7 +188,7 @@ std::optional<Finding> failure_before_first_commit(const GroupFacts& facts, cons
       failure_of(facts, departure, " ends before its first commit.",
                  concat("Its client id has fetched records of topic ", departure.topic,
                         ", but the group has no offset. ",
-                        cycles        ? concat("They have left and returned ", restarts, " times.")
+                        cycles        ? concat("Its members have left and returned ", restarts, " times.")
                         : missed_poll ? "Its last member left as soon as its max.poll.interval.ms had passed."
                                       : "Its last member timed out."));
   finding.topic = departure.topic;

@@ -1,6 +1,8 @@
 // Why a consumer gets records twice.
 #include <algorithm>
+#include <array>
 #include <cctype>
+#include <ranges>
 #include <utility>
 
 #include "common/function_ref.h"
@@ -111,6 +113,7 @@ Handover handover_of(const ClientUse& group, const Repeat& repeat) {
     if (kept == nullptr || step->time_ms >= kept->time_ms) kept = step;
   };
   Handover found;
+  const ClientEvent* used_commit = nullptr;
   for (const ClientEvent* step : group.steps) {
     const bool is_here = step->kind == kFoundNoCommit
                              ? (step->partitions & ClientEvent::bit_of(later.code)) != 0
@@ -124,9 +127,13 @@ Handover handover_of(const ClientUse& group, const Repeat& repeat) {
                step->time_ms > earlier.first_ms && step->first_ms <= later.first_ms + kClocksMs) {
       found.has_asked = true;
       // A step has only the answer of its last repeat.
-      if (is_here && step->time_ms <= later.first_ms + kClocksMs) keep_later(found.answer, step);
+      if (!is_here || step->time_ms > later.first_ms + kClocksMs) continue;
+      keep_later(found.answer, step);
+      if (step->kind == kFoundCommit && step->number == later.number) used_commit = step;
     }
   }
+  // One step collects all partitions that ever had no commit, so its time may be that of another partition.
+  if (used_commit != nullptr) found.answer = used_commit;
   return found;
 }
 
@@ -218,18 +225,24 @@ bool is_orderly(const ClientUse& group, const Repeat& repeat, const Handover& ha
              : repeat.later->first_ms - repeat.earlier->first_ms < kOneStartMs;
 }
 
+// Empty if the repeat is no fault of the group, or its reason is unknown.
+std::optional<Start> faulty_start(const TopicUse& topic, const ClientUse& group, const Repeat& repeat) {
+  const Handover handover = handover_of(group, repeat);
+  const std::optional<Start> start = start_of(topic, repeat, handover);
+  // A connection that goes back without asking has paused or seeks.
+  if ((start == Start::kUnasked && repeat.is_of_one_connection()) ||
+      (start >= Start::kNoProgress && is_orderly(group, repeat, handover)))
+    return std::nullopt;
+  return start;
+}
+
 std::optional<Finding> repeat_in_group(const TopicUse& topic, const ClientUse& group) {
   const Steps ranges = group.all(ClientEvent::Kind::kFetchedRange);
   // A pause must not hide a restart.
   Repeat repeat = last_repeat(ranges, [](const Repeat& one) { return !one.is_of_one_connection(); });
   if (repeat.times == 0) repeat = last_repeat(ranges, [](const Repeat&) { return true; });
-  if (repeat.times == 0) return std::nullopt;
-  const Handover handover = handover_of(group, repeat);
-  const std::optional<Start> start = start_of(topic, repeat, handover);
-  // A connection that goes back without asking has paused or seeks.
-  if (!start || (start == Start::kUnasked && repeat.is_of_one_connection()) ||
-      (start >= Start::kNoProgress && is_orderly(group, repeat, handover)))
-    return std::nullopt;
+  const auto start = repeat.times == 0 ? std::nullopt : faulty_start(topic, group, repeat);
+  if (!start) return std::nullopt;
   Reason reason = reason_for(*start);
   for (const ClientEvent* refusal : group.all(ClientEvent::Kind::kRefusedInGroup)) {
     if (refusal->detail != "OffsetCommit" || refusal->time_ms < repeat.earlier->first_ms) continue;
@@ -252,28 +265,63 @@ std::map<std::string, ClientUse> groups_of(const TopicUse& topic) {
   return groups;
 }
 
-// Where the groups of connections are unknown, their number still tells that one of them has read again.
+// The group's last two members that got the range's partition before it began; null if it had fewer.
+std::array<const ClientEvent*, 2> last_members(const ClientUse& group, const ClientEvent& range) {
+  std::array<const ClientEvent*, 2> last{};
+  for (const ClientEvent* member : group.all(ClientEvent::Kind::kNewMember))
+    if ((member->partitions & ClientEvent::bit_of(range.code)) != 0 &&
+        member->first_ms <= range.first_ms + kClocksMs)
+      last = {last[1], member};
+  return last;
+}
+
+// The repeats that `later` can be: one for each group that began with it, and each connection that began with
+// that group's previous member. Empty unless each of them is a fault.
+std::vector<Repeat> certain_repeats(const TopicUse& topic, const std::vector<const ClientUse*>& groups,
+                                    const Steps& ranges, const ClientEvent& later) {
+  std::vector<Repeat> repeats;
+  for (const ClientUse* group : groups) {
+    const auto [previous, member] = last_members(*group, later);
+    if (member == nullptr || !follows(later, *member)) continue;
+    const std::size_t before = repeats.size();
+    for (const ClientEvent* earlier : ranges) {
+      if (previous == nullptr || earlier->code != later.code || !follows(*earlier, *previous) ||
+          earlier->first_ms + kClocksMs >= member->first_ms)
+        continue;
+      const Repeat& repeat = repeats.emplace_back(earlier, &later);
+      if (repeat.from() >= repeat.to() || !faulty_start(topic, *group, repeat)) return {};
+    }
+    if (repeats.size() == before) return {};
+  }
+  return repeats;
+}
+
 std::optional<Finding> repeat_in_unknown_group(const TopicUse& topic, const ClientUse& client,
-                                               const std::map<std::string, ClientUse>& groups) {
-  const auto follows_restart = [&](const Repeat& one) {
-    if (one.is_of_one_connection() || (!one.earlier->subject.empty() && !one.later->subject.empty()))
-      return false;
-    return std::ranges::any_of(client.all(ClientEvent::Kind::kNewMember), [&](const ClientEvent* member) {
-      const ClientUse& group = groups.at(member->subject);
-      return follows(*one.later, *member) && !is_orderly(group, one, handover_of(group, one));
-    });
+                                               const std::map<std::string, ClientUse>& all_groups) {
+  std::vector<const ClientUse*> groups;
+  groups.reserve(client.groups.size());
+  for (const std::string& name : client.groups) groups.push_back(&all_groups.at(name));
+  const Steps ranges = client.all(ClientEvent::Kind::kFetchedRange);
+  const auto lacks_group = [](const Repeat& one) {
+    return one.earlier->subject.empty() || one.later->subject.empty();
   };
-  const Repeat repeat = last_repeat(client.all(ClientEvent::Kind::kFetchedRange), follows_restart,
-                                    std::max<std::size_t>(client.groups.size(), 1));
-  if (repeat.times == 0) return std::nullopt;
-  Finding finding = repeated_records(
-      topic, repeat, "One client id",
-      {concat("More connections fetched them than the id has groups, which is ", client.groups.size(),
-              ". The doctor cannot tell whose they are, because several began within 5 s."),
-       "If one of them has no group, or had only fetched ahead, nothing is wrong. Otherwise, give each "
-       "application its own client.id. The doctor then names the group and the reason."});
-  finding.group = std::nullopt;
-  return finding;
+  if (std::ranges::all_of(ranges, [](const ClientEvent* range) { return names_group(*range); }))
+    return std::nullopt;
+  for (const ClientEvent* later : ranges | std::views::reverse) {
+    const std::vector<Repeat> repeats = certain_repeats(topic, groups, ranges, *later);
+    if (std::ranges::none_of(repeats, lacks_group)) continue;
+    Finding finding = repeated_records(
+        topic, std::ranges::min(repeats, {}, [](const Repeat& one) { return one.to() - one.from(); }),
+        "One client id",
+        {"A new member of a group had got the partition. The doctor cannot tell which connection is whose, "
+         "because "
+         "several began within 5 s.",
+         "If it reads again on purpose, or had only fetched ahead, nothing is wrong. Otherwise, give each "
+         "application its own client.id. The doctor then names the group and the reason."});
+    finding.group = std::nullopt;
+    return finding;
+  }
+  return std::nullopt;
 }
 
 // Without the words that have a digit, such as the parts of a UUID or a time.

@@ -89,9 +89,9 @@ Findings skipped_records(const TopicUse& topic, const ClientUse& client) {
     finding.summary =
         concat(reader_text(group), " began at the end of topic ", topic.name, ", behind its older records.");
     finding.evidence =
-        concat(group ? "It found no commit, and asked" : "It asked", " for the latest offset of partition ",
-               TopicPartition{topic.name, range->code}, ", which was ", range->number,
-               ". The partition begins at offset ", log->start, ".");
+        concat(group ? "The group had no commit, and its client id asked" : "It asked",
+               " for the latest offset of partition ", TopicPartition{topic.name, range->code},
+               ", which was ", range->number, ". The partition begins at offset ", log->start, ".");
     finding.cure =
         "If it needs only new records, nothing is wrong. Otherwise, set auto.offset.reset to earliest, or "
         "fromBeginning to true, and do not seek to the end. If its group has committed since, also stop it "

@@ -1,5 +1,6 @@
 """A consumer gets nothing, gets records twice, or is slow. The brokers follow the offsets of its fetches."""
 import contextlib
+import re
 import signal
 import subprocess
 import sys
@@ -97,7 +98,7 @@ def test_groups_that_start_together_with_one_client_id(service, name):
             for consumer in (billing, mail):
                 assert len(consumer.consume(10, 30)) == 10
                 consumer.poll(0.3)
-    assert "than the id has groups, which is 2" in evidence(service, "repeated-records", name)
+    assert "which connection is whose" in evidence(service, "repeated-records", name)
 
 
 @ONE_NODE
@@ -170,7 +171,12 @@ def test_a_tenant_gets_the_notes_about_its_own_clients_alone(stack, tmp_path):
     assert "group billing fetched records of topic orders" in " ".join(told["ann:%61nn"].stdout.split())
     assert "no findings" in told["bob:bob"].stdout
     assert "refused the user" in told["bob:wrong"].stderr
-    assert "wrong" not in told["bob:wrong"].stderr
+    bundle = tmp_path / "bundle.json"
+    for login in ("ann:ann", "ann:sec ret", "ann:sec@ret", "ann:12/sec#ret?", "ann:secret%"):
+        bundle.write_text("")
+        done = doctor("--bundle", str(bundle), "--url", proxy.http.replace("http://", f"{login}@"))
+        assert not re.search(r"ann:|sec.?ret", (done.stderr + done.stdout + bundle.read_text()).partition("Option")[0])
+        assert (login == "ann:ann") == ("repeated-records" in bundle.read_text())
 
 
 @pytest.mark.parametrize("layout", ["one"])

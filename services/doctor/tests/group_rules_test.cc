@@ -57,6 +57,8 @@ class GroupRules : public testing::Test {
                                 .topic = "t",
                                 .count = received,
                                 .partitions = 1});
+    if (is_read_by_unknown)
+      observed.steps.push_back({ClientEvent::Kind::kFetchedRange, 0, "", "c", "host", "", 0, 0, "t", 60});
     if (found_commit)
       observed.steps.push_back(
           {ClientEvent::Kind::kFoundCommit, 0, "g", "c", "host", "", 0, *found_commit, "t"});
@@ -82,6 +84,7 @@ class GroupRules : public testing::Test {
   bool fetches = true;  // the timeline shows it for partition 0
   std::string fetching_group = "g";
   std::int64_t fetched_ms = 0, received = 20, commit_ms = 0;
+  bool is_read_by_unknown = false;           // by a connection with the same client id
   std::optional<std::int64_t> found_commit;  // before the fetches
   std::vector<ClientEvent> causes;
   cluster::Progress progress;
@@ -392,6 +395,9 @@ TEST_F(GroupRules, AMemberHasLostRecordsOnlyIfItsFetchWasBelowTheStart) {
   EXPECT_TRUE(diagnoses().empty()) << "the group had read these records before";
   found_commit = 5;
   EXPECT_EQ(only().check, "lost-records");
+  is_read_by_unknown = true;
+  EXPECT_TRUE(diagnoses().empty()) << "that may have been the member, after a pause";
+  is_read_by_unknown = false;
   received = 55;
   EXPECT_TRUE(diagnoses().empty()) << "another program with its client id has asked";
 }

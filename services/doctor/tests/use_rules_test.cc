@@ -221,22 +221,41 @@ TEST_F(UseRules, ARepeatClaimsOnlyTheClientIdBecauseTheMembersMayHavePaused) {
   EXPECT_THAT(finding.evidence, testing::Not(HasSubstr("member")));
 }
 
-TEST_F(UseRules, GroupsThatStartTogetherWithOneIdMayEachGetARecordOnce) {
-  for (const char* name : {"billing", "mail"}) {
-    group = name;
-    join(std::nullopt, 0);
-  }
+TEST_F(UseRules, GroupsThatStartTogetherRepeatOnlyIfThatIsSoWhicheverConnectionIsWhose) {
+  // Both connections of the first start begin at 0. Billing then commits 10, and mail may commit, too.
+  const auto checks_after = [this](std::int64_t first_end, std::optional<std::int64_t> commit,
+                                   std::int64_t start) {
+    steps.clear();
+    for (const char* name : {"billing", "mail"}) {
+      group = name;
+      join(std::nullopt, 0);
+    }
+    fetch(0, 10);
+    fetch(0, first_end);
+    if (commit) step(kCommitted, *commit);
+    step(kSignedOff);
+    group = "billing";
+    step(kCommitted, 10);
+    join(10);
+    group = "mail";
+    join(commit, 0);
+    fetch(10, 10);
+    fetch(start, 10);
+    return checks();
+  };
+  EXPECT_THAT(checks_after(10, std::nullopt, 0), ElementsAre("repeated-records"));
+  EXPECT_EQ(findings().at(0).group, std::nullopt);
+  EXPECT_THAT(checks_after(10, 10, 0), ElementsAre("repeated-records")) << "one seeks";
+  EXPECT_THAT(checks_after(10, 4, 4), IsEmpty())
+      << "mail has committed and closed, and had only fetched ahead";
+  EXPECT_THAT(checks_after(0, std::nullopt, 0), IsEmpty()) << "mail may have got nothing before";
+}
+
+TEST_F(UseRules, AFirstMemberDoesNotRepeatAnEarlierProgramWithItsId) {
   fetch(0, 10);
-  fetch(0, 10);
-  EXPECT_THAT(checks(), IsEmpty());
   join();
   fetch(0, 10);
-  const Finding finding = only("repeated-records");
-  EXPECT_EQ(finding.group, std::nullopt);
-  EXPECT_THAT(finding.evidence, HasSubstr("than the id has groups, which is 2"));
-  step(kCommitted, 4).first_ms -= 5000;
-  step(kSignedOff);
-  EXPECT_THAT(checks(), IsEmpty()) << "it has committed and closed, and had only fetched ahead";
+  EXPECT_THAT(checks(), IsEmpty());
 }
 
 TEST_F(UseRules, TheErrorOfAnotherProgramIsNotThatOfTheGroup) {
@@ -331,6 +350,16 @@ TEST_F(UseRules, ACommitThatHasExpiredIsNoSeek) {
   join();
   fetch(0, 10);
   EXPECT_THAT(only("repeated-records").cure, HasSubstr("offsets.retention.minutes"));
+}
+
+TEST_F(UseRules, APartitionWithoutACommitDoesNotMakeThatOfAnotherOneExpire) {
+  join();
+  fetch(0, 10);
+  step(kCommitted, 4);
+  join(4);
+  step(kFoundNoCommit).partitions = 3;
+  fetch(4, 10);
+  EXPECT_THAT(only("repeated-records").evidence, HasSubstr("went beyond the commit"));
 }
 
 TEST_F(UseRules, AnotherProgramWithTheIdOfAMemberIsNoRepeat) {
