@@ -126,6 +126,11 @@ bool InSyncReplicas::is_stuck(std::int32_t broker) const {
   return found != followers_.end() && found->repeats == kRepeatsOfStuck;
 }
 
+bool InSyncReplicas::has_other_session(std::int32_t broker, const SessionTime& session) const {
+  const auto found = std::ranges::find(followers_, broker, &Follower::broker);
+  return found != followers_.end() && found->session && found->session != session;
+}
+
 void InSyncReplicas::note_end(std::int64_t log_end) {
   for (Follower& follower : followers_)
     if (follower.end != log_end) follower.end_rest();

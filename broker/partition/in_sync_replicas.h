@@ -79,6 +79,8 @@ class InSyncReplicas {
   // False if the broker has no replica, or a newer process. `session` is null for a fetch without one.
   bool fetched(const FollowerFetch& fetch, std::int64_t log_end, std::int64_t now_ms,
                const SessionTime& session = nullptr);
+  // Whether the follower's last fetch was in a session, but not in this one.
+  bool has_other_session(std::int32_t broker, const SessionTime& session) const;
   // Call this soon after an append. A follower that had all records had them until its last request.
   void note_end(std::int64_t log_end);
   // Later requests of this session say nothing about the partition.

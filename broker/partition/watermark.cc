@@ -120,10 +120,11 @@ std::int64_t Watermark::low_watermark() const {
 std::optional<controller::AlterPartition> Watermark::fetched(const FollowerFetch& fetch,
                                                              const SessionTime& session) {
   std::optional<controller::AlterPartition> proposal;
-  bool has_risen = false;
+  bool has_risen = false, displaces_session = false;
   {
     const MutexLock lock(mutex_);
     const std::int64_t time_ms = now_ms();
+    displaces_session = replicas_.has_other_session(fetch.broker, session);
     if (!leads_ || !replicas_.fetched(fetch, log_->log_end_offset(), time_ms, session)) return std::nullopt;
     if (replicas_.is_stuck(fetch.broker)) log_->suspect(fetch.offset);
     // As the next leader, a follower that has missed a deletion would serve the deleted records.
@@ -133,7 +134,8 @@ std::optional<controller::AlterPartition> Watermark::fetched(const FollowerFetch
           [this](std::int32_t broker, std::int64_t broker_epoch) { return may_join(broker, broker_epoch); });
     has_risen = lift_at(time_ms);
   }
-  if (has_risen) settle();
+  // This can be a late fetch of a closed connection. The live session must then tell its position again.
+  if (has_risen || displaces_session) settle();
   // The mutex orders this look and that of when_deleted().
   if (!deletions_.empty()) deletions_.reach(low_watermark());
   return proposal;

@@ -282,6 +282,16 @@ TEST_F(RestingFollower, StaysInSyncWithTheFirstRecordAfterAnHour) {
   EXPECT_TRUE(at(name).watermark().check()) << "it has not fetched the record";
 }
 
+TEST_F(RestingFollower, StaysInSyncAfterALateFetchOfItsFormerConnection) {
+  SessionClient former{world, authorizer};
+  former.request.replica_id = 2;
+  former.want(name, 0);
+  former.send();
+  fetch_for(31'000);
+  append(name);
+  EXPECT_FALSE(at(name).watermark().check());
+}
+
 TEST_F(RestingFollower, ThatHasStoppedLeavesTheSetAtTheFirstRecord) {
   world.clock.advance_ms(31'000);
   EXPECT_FALSE(at(name).watermark().check());
