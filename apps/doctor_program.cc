@@ -28,8 +28,8 @@ tools::Options doctor_options(tools::Arguments arguments) {
   return tools::own_options(
       "Finds problems of a cluster and of its clients. Asks the HTTP endpoint of a broker or proxy, with the "
       "token in the environment variable BARNABAS_TOKEN, or as the user in http://USER:PASSWORD@HOST:PORT. "
-      "With --bootstrap-server, examines any Kafka cluster "
-      "itself. Exits with 1 if there is a warning or an error, or a check has failed.",
+      "With --bootstrap-server, examines any Kafka cluster itself. Exits with 1 if there is a warning or an "
+      "error, or a check has failed.",
       {kUrl,
        {"watch", "seconds", "With --bootstrap-server: how long the cluster is observed. Default: 5."},
        {"patience", "seconds", "How long a consumer or a transaction may make no progress. Default: 120."},
@@ -44,8 +44,8 @@ tools::Options doctor_options(tools::Arguments arguments) {
 tools::Options clients_options(tools::Arguments arguments) {
   return tools::own_options(
       "Prints what each client has done, also after it has gone. Asks the HTTP endpoint of a broker or "
-      "proxy, "
-      "with the token in the environment variable BARNABAS_TOKEN; with --bootstrap-server, asks the brokers.",
+      "proxy, with the token in the environment variable BARNABAS_TOKEN, or as the user in "
+      "http://USER:PASSWORD@HOST:PORT. With --bootstrap-server, asks the brokers.",
       {kUrl,
        {"client", "id", "Only the client with this client.id."},
        {"group", "id", "Only this group, and its clients."},

@@ -314,8 +314,7 @@ std::optional<Finding> repeat_in_unknown_group(const TopicUse& topic, const Clie
         topic, std::ranges::min(repeats, {}, [](const Repeat& one) { return one.to() - one.from(); }),
         "One client id",
         {"A new member of a group had got the partition. The doctor cannot tell which connection is whose, "
-         "because "
-         "several began within 5 s.",
+         "because several began within 5 s.",
          "If it reads again on purpose, or had only fetched ahead, nothing is wrong. Otherwise, give each "
          "application its own client.id. The doctor then names the group and the reason."});
     finding.group = std::nullopt;

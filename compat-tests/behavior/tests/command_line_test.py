@@ -463,7 +463,8 @@ def test_a_wait_does_not_take_the_groups_that_it_sees_for_all(new_service):
     shell("group seek spy --to end -t orders --allow-new-topics")
     shell("wait caught-up")
     assert "both awaited and left out" in shell.error("wait caught-up --groups spy --except spy")
-    shell.service.tool("acls", "--add", "--allow-principal", "User:root", "--operation", "All", "--group", "spy")
+    shell.service.tool("acls", "--add", "--allow-principal", "User:root", "--operation", "All",
+                       "--group", "spy")
     assert "Group spy is new, or you may not" in shell.error("wait caught-up --timeout 1")
     shell("wait caught-up --except spy")
     shell.service.tool("acls", "--add", "--allow-principal", "User:root", "--operation", "All", "--cluster")

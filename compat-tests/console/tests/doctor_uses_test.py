@@ -94,8 +94,8 @@ def test_groups_that_start_together_with_one_client_id(service, name):
     write(service, name, TEN)
     for _ in range(2):
         assert findings(service.endpoints, name, 120) == []
-        with consumer_of(service, name) as billing, consumer_of(service, name, group_id=f"{name}-mail") as mail:
-            for consumer in (billing, mail):
+        with consumer_of(service, name) as one, consumer_of(service, name, group_id=f"{name}-mail") as other:
+            for consumer in (one, other):
                 assert len(consumer.consume(10, 30)) == 10
                 consumer.poll(0.3)
     assert "which connection is whose" in evidence(service, "repeated-records", name)
@@ -172,10 +172,10 @@ def test_a_tenant_gets_the_notes_about_its_own_clients_alone(stack, tmp_path):
     assert "no findings" in told["bob:bob"].stdout
     assert "refused the user" in told["bob:wrong"].stderr
     bundle = tmp_path / "bundle.json"
-    for login in ("ann:ann", "ann:sec ret", "ann:sec@ret", "ann:12/sec#ret?", "ann:secret%"):
+    for login in ("ann:ann", "ann:xyz zy", "ann:zy@xyz", "ann:12/xyz#zy?", "ann:xyz%"):
         bundle.write_text("")
         done = doctor("--bundle", str(bundle), "--url", proxy.http.replace("http://", f"{login}@"))
-        assert not re.search(r"ann:|sec.?ret", (done.stderr + done.stdout + bundle.read_text()).partition("Option")[0])
+        assert not re.search(r"ann:|\bxyz\b", done.stderr + done.stdout + bundle.read_text())
         assert (login == "ann:ann") == ("repeated-records" in bundle.read_text())
 
 
