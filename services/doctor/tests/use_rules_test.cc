@@ -353,6 +353,7 @@ TEST_F(UseRules, ACommitThatHasExpiredIsNoSeek) {
 }
 
 TEST_F(UseRules, APartitionWithoutACommitDoesNotMakeThatOfAnotherOneExpire) {
+  logs.emplace_back();
   join();
   fetch(0, 10);
   step(kCommitted, 4);
