@@ -5,6 +5,7 @@
 #include "common/topic_partition.h"
 #include "node/server.h"
 #include "records/batch.h"
+#include "storage/journal/journal_entry.h"
 
 namespace barnabas::node::simulation {
 namespace {
@@ -12,6 +13,14 @@ namespace {
 std::vector<storage::DirectoryEntry> entries_of(storage::SimulatedFileSystem& files,
                                                 const std::string& folder) {
   return files.list(folder).value_or(std::vector<storage::DirectoryEntry>());
+}
+
+std::int64_t end_of_batches(ByteView batches) {
+  std::int64_t end = 0;
+  records::BatchSplitter splitter(batches);
+  for (records::BatchView batch; splitter.next(batch) == records::SplitOutcome::kBatch;)
+    end = std::max(end, batch.last_offset() + 1);
+  return end;
 }
 
 // The names of segments and snapshots begin with an offset.
@@ -24,12 +33,7 @@ std::int64_t end_in_folder(storage::SimulatedFileSystem& files, const std::strin
     if (entry.name.ends_with(".log") || entry.name.ends_with(".checkpoint"))
       end = std::max(end, parse_number<std::int64_t>(entry.name.substr(0, kDigits)).value_or(0));
   }
-  if (last.empty()) return end;
-  const Buffer content = files.content(folder + "/" + last).value();
-  records::BatchSplitter splitter(content);
-  for (records::BatchView batch; splitter.next(batch) == records::SplitOutcome::kBatch;)
-    end = std::max(end, batch.last_offset() + 1);
-  return end;
+  return last.empty() ? end : std::max(end, end_of_batches(files.content(folder + "/" + last).value()));
 }
 
 // Empty without a folder. During a move between disks, the folder has a suffix for a moment.
@@ -40,6 +44,29 @@ std::optional<std::int64_t> end_on_disks(Host& host, const std::string& partitio
       if (entry.name == partition ||
           (entry.name.starts_with(partition + ".") && entry.name.ends_with("-future")))
         end = std::max(end.value_or(0), end_in_folder(*disk.files, concat(disk.path, "/data/", entry.name)));
+  return end;
+}
+
+// A log that a full disk has kept from loading still has its last records in the journal.
+std::int64_t end_with_journals(Host& host, const Partition& partition, std::int64_t log_end) {
+  constexpr std::string_view kPrefix = "barnabas.journal.";
+  std::int64_t end = log_end;
+  for (Disk& disk : host.disks()) {
+    std::map<std::int64_t, std::string> journals;
+    for (const storage::DirectoryEntry& file : entries_of(*disk.files, disk.path + "/data"))
+      if (file.name.starts_with(kPrefix))
+        journals[parse_number<std::int64_t>(file.name.substr(kPrefix.size())).value_or(0)] = file.name;
+    for (const auto& [number, name] : journals) {
+      const auto file = disk.files->open(concat(disk.path, "/data/", name), storage::OpenMode::kRead).value();
+      Buffer bytes;
+      for (std::int64_t at = 0; const auto entry = storage::read_entry(*file, at, bytes).value();
+           at += std::ssize(bytes)) {
+        if (entry->topic != partition.topic || entry->partition != partition.number) continue;
+        if (entry->batches.empty()) end = log_end;  // It cancels the earlier entries.
+        if (entry->from <= end) end = std::max(end, end_of_batches(entry->batches));
+      }
+    }
+  }
   return end;
 }
 
@@ -107,6 +134,7 @@ void CopyCheck::check_replicas(const Partition& partition, const controller::Par
       std::int64_t& end = found_ends_[{partition, node}];
       // A node removes its folder before it shows the metadata that has moved the replica away.
       if (end < promised) end = end_on_disks(host->second, name).value_or(promised);
+      if (end < promised) end = end_with_journals(host->second, partition, end);
       if (end < promised)
         violate("candidates_are_complete",
                 concat(name, " ends at offset ", end, " on node ", node, ", but had reached ", promised,
