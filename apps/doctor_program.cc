@@ -25,15 +25,14 @@ using tools::OwnConnection;
 using DoctorReply = Result<services::report::Reply, std::string>;
 
 tools::Options doctor_options(tools::Arguments arguments) {
-  return tools::own_options(
+  return endpoint_options(
       "Finds problems of a cluster and of its clients. Asks the HTTP endpoint of a broker or proxy, with the "
       "token in the environment variable BARNABAS_TOKEN, or as the user in http://USER:PASSWORD@HOST:PORT. "
       "With --bootstrap-server, examines any Kafka cluster itself. Exits with 1 if there is a warning or an "
       "error, or a check has failed.",
-      {kUrl,
-       {"watch", "seconds", "With --bootstrap-server: how long the cluster is observed. Default: 5."},
+      {{"watch", "seconds", "With --bootstrap-server: how long the cluster is observed. Default: 5."},
        {"patience", "seconds", "How long a consumer or a transaction may make no progress. Default: 120."},
-       {"bundle", "file",
+       {"bundle", "FILE",
         "Writes the state of all nodes to a file, without secrets or records. --url can then be repeated. "
         "Default: barnabas-bundle.json.",
         true},
@@ -42,12 +41,11 @@ tools::Options doctor_options(tools::Arguments arguments) {
 }
 
 tools::Options clients_options(tools::Arguments arguments) {
-  return tools::own_options(
+  return endpoint_options(
       "Prints what each client has done, also after it has gone. Asks the HTTP endpoint of a broker or "
       "proxy, with the token in the environment variable BARNABAS_TOKEN, or as the user in "
       "http://USER:PASSWORD@HOST:PORT. With --bootstrap-server, asks the brokers.",
-      {kUrl,
-       {"client", "id", "Only the client with this client.id."},
+      {{"client", "id", "Only the client with this client.id."},
        {"group", "id", "Only this group, and its clients."},
        {"topic", "name", "Only this topic, and its clients."},
        {"since", "time", "Only what has happened since then, such as 2h, or in the last so many seconds."},

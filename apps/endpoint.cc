@@ -1,5 +1,6 @@
 #include "apps/endpoint.h"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <utility>
@@ -12,6 +13,29 @@
 #include "tools/admin/own_connection.h"
 
 namespace barnabas::apps {
+namespace {
+
+constexpr tools::Option kUrl{"url", "URL",
+                             "The HTTP endpoint. Default: BARNABAS_URL, or http://127.0.0.1:9080."};
+
+bool is_address(std::string_view text) {
+  return text.contains("://") || (text.contains('@') && text.find(':') < text.rfind('@'));
+}
+
+}  // namespace
+
+tools::Options endpoint_options(std::string_view purpose, std::vector<tools::Option> options,
+                                tools::Arguments arguments) {
+  options.insert(options.begin(), kUrl);
+  tools::Options given = tools::own_options(purpose, options, arguments);
+  if (!given.operands().empty()) given.refuse("This command takes only options. --url names an endpoint.");
+  options.push_back(tools::kCommandConfig);
+  for (const tools::Option& option : options)
+    if (option.value == tools::kCommandConfig.value &&
+        std::ranges::any_of(given.values(option.name), is_address))
+      given.refuse(concat("--", option.name, " takes a file. --url names an endpoint."));
+  return given;
+}
 
 Endpoint endpoint_at(std::string_view address, const tools::Options& options) {
   address = trim(address);

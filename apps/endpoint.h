@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/result.h"
 #include "network/http/message.h"
@@ -10,8 +11,10 @@
 
 namespace barnabas::apps {
 
-inline constexpr tools::Option kUrl{"url", "URL",
-                                    "The HTTP endpoint. Default: BARNABAS_URL, or http://127.0.0.1:9080."};
+// Adds --url to the options of our own commands. Refuses an address in any other place without repeating it,
+// because it may have a password.
+tools::Options endpoint_options(std::string_view purpose, std::vector<tools::Option> options,
+                                tools::Arguments arguments);
 
 struct Endpoint {
   std::string url;         // without the login, so that it may be printed

@@ -14,15 +14,12 @@ namespace barnabas::apps {
 namespace {
 
 int reset_cluster(tools::Arguments arguments) {
-  const tools::Options options = tools::own_options(
+  const tools::Options options = endpoint_options(
       "Erases all data of a cluster with barnabas.test.controls=true, and applies its seed again. Asks the "
       "HTTP endpoint, with the token in the environment variable BARNABAS_TOKEN.",
-      {kUrl,
-       {"empty", {}, "Only deletes the records. Topics, groups and connections stay."},
+      {{"empty", {}, "Only deletes the records. Topics, groups and connections stay."},
        {"keep", "topic", "A topic that is not emptied. May be repeated."}},
       arguments);
-  if (!options.operands().empty())
-    options.refuse(concat("Unexpected argument '", options.operands().front(), "'."));
   if (options.has("keep") && !options.has("empty")) options.refuse("--keep needs --empty.");
   // The default endpoint may belong to another cluster than the named brokers.
   if (asks_brokers(options) || options.has(tools::kCommandConfig.name))
@@ -35,10 +32,10 @@ int reset_cluster(tools::Arguments arguments) {
   const auto response =
       ask_endpoint({endpoint_of(options).url}, "POST", target, ". --url names another endpoint.");
   if (response && response->status == 200) return EXIT_SUCCESS;
-  tools::print_error_line("The reset has failed: ", response ? tools::reason_of(*response) : response.error(),
-                          response && response->status == 404 && !response->body.contains("There is no topic")
-                              ? " It needs the endpoint of a broker with barnabas.test.controls=true."
-                              : "");
+  tools::print_error_line("The reset has failed: ",
+                          response ? tools::reason_of(*response) : response.error());
+  if (response && response->status == 404 && !response->body.contains("There is no topic"))
+    tools::print_error_line("It needs the endpoint of a broker with barnabas.test.controls=true.");
   return EXIT_FAILURE;
 }
 
