@@ -26,6 +26,11 @@ inline bool names_group(const ClientEvent& step) {
          (step.kind == ClientEvent::Kind::kFetchedRange && !step.subject.empty());
 }
 
+// Java's consumers give a missed max.poll.interval.ms as their reason to leave.
+inline bool has_timed_out(const ClientEvent& event) {
+  return event.kind == ClientEvent::Kind::kLeft && (event.code != 0 || event.detail.contains("poll timeout"));
+}
+
 // Of a step of the kind kFetchedRange.
 inline std::int64_t end_of(const ClientEvent& range) {
   return range.number + range.count;

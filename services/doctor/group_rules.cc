@@ -24,10 +24,6 @@ struct HostActivity {
 };
 
 // Kafka's Java client says when it leaves for max.poll.interval.ms.
-bool has_timed_out(const ClientEvent& departure) {
-  return departure.code != 0 || departure.detail.contains("poll timeout");
-}
-
 // Other clients leave without a reason. Their rebalance timeout is max.poll.interval.ms.
 bool may_have_missed_poll(const ClientEvent& departure, std::int64_t joined_ms) {
   return joined_ms != 0 && departure.number > 0 && departure.time_ms - joined_ms >= departure.number;
@@ -528,9 +524,7 @@ std::optional<Finding> timed_out_member(const GroupFacts& facts) {
   const ClientEvent* last = nullptr;
   std::int64_t count = 0;
   for (const ClientEvent& cause : facts.causes) {
-    if (cause.kind != ClientEvent::Kind::kLeft || !has_timed_out(cause) ||
-        facts.now_ms - cause.time_ms > ClientEvents::kRecentMs)
-      continue;
+    if (!has_timed_out(cause) || facts.now_ms - cause.time_ms > ClientEvents::kRecentMs) continue;
     last = &cause;
     ++count;
   }

@@ -175,7 +175,9 @@ std::optional<Start> start_of(const TopicUse& topic, const Repeat& repeat, const
     return handover.had_commit ? Start::kLostCommit : progress;
   const ClientEvent &earlier = *repeat.earlier, &later = *repeat.later;
   const std::int64_t commit = handover.answer->number;
-  if (commit > later.number) return Start::kBeforeCommit;
+  // An answer that came after the first fetch may be that of the next rebalance.
+  if (commit > later.number)
+    return handover.answer->time_ms <= later.first_ms ? std::optional(Start::kBeforeCommit) : std::nullopt;
   // One member can stop before its last record by chance. Two in a row, at the end of the log, do not.
   const auto index = static_cast<std::size_t>(later.code);
   const ClientEvent* last = handover.last_commit;
@@ -211,18 +213,40 @@ Reason reason_for(Start start) {
     case Start::kMidway:
       break;
   }
-  return {"The earlier fetches went beyond the commit that the later member found.",
-          "If it had only fetched ahead, or you have reset the offsets, nothing is wrong. Otherwise, commit "
-          "when partitions are revoked, close "
-          "the consumer before its process ends, and keep each poll within max.poll.interval.ms."};
+  return {
+      "The group had lost a member, and the earlier fetches went beyond the commit that the later one found.",
+      "Records that were only fetched ahead do no harm. Close the consumer before its process ends, and "
+      "keep each poll within max.poll.interval.ms."};
 }
 
-// Members drop what they have fetched ahead when they close, and when those that start together rebalance.
-bool is_orderly(const ClientUse& group, const Repeat& repeat, const Handover& handover) {
+// Those since the earlier range began.
+Steps refused_commits(const ClientUse& group, const Repeat& repeat) {
+  Steps refusals = group.all(ClientEvent::Kind::kRefusedInGroup);
+  std::erase_if(refusals, [&](const ClientEvent* refusal) {
+    return refusal->detail != "OffsetCommit" || refusal->time_ms < repeat.earlier->first_ms;
+  });
+  return refusals;
+}
+
+// Members drop what they have fetched ahead at each rebalance and when they close. So in a group that
+// commits, a repeat counts only if a member was gone before its last commit.
+bool has_lost_member(const TopicUse& topic, const ClientUse& group, const Repeat& repeat) {
+  const auto is_timeout = [&](const ClientEvent& event) {
+    return has_timed_out(event) && event.subject == group.name && event.time_ms >= repeat.earlier->first_ms &&
+           event.time_ms <= repeat.later->first_ms + kClocksMs;
+  };
+  const auto is_of_former_member = [](const ClientEvent* refusal) {
+    return refusal->code == protocol::wire(protocol::ErrorCode::kUnknownMemberId);
+  };
+  return std::ranges::any_of(topic.events, is_timeout) ||
+         std::ranges::any_of(refused_commits(group, repeat), is_of_former_member);
+}
+
+// Members that start together rebalance before they have anything to commit.
+bool is_first_rebalance(const ClientUse& group, const Repeat& repeat) {
   const ClientEvent* farewell = group.last(ClientEvent::Kind::kSignedOff);
-  return farewell != nullptr && farewell->time_ms >= repeat.earlier->first_ms
-             ? handover.has_committed
-             : repeat.later->first_ms - repeat.earlier->first_ms < kOneStartMs;
+  return (farewell == nullptr || farewell->time_ms < repeat.earlier->first_ms) &&
+         repeat.later->first_ms - repeat.earlier->first_ms < kOneStartMs;
 }
 
 // Empty if the repeat is no fault of the group, or its reason is unknown.
@@ -231,7 +255,8 @@ std::optional<Start> faulty_start(const TopicUse& topic, const ClientUse& group,
   const std::optional<Start> start = start_of(topic, repeat, handover);
   // A connection that goes back without asking has paused or seeks.
   if ((start == Start::kUnasked && repeat.is_of_one_connection()) ||
-      (start >= Start::kNoProgress && is_orderly(group, repeat, handover)))
+      (start == Start::kNoProgress && is_first_rebalance(group, repeat)) ||
+      (start == Start::kMidway && !has_lost_member(topic, group, repeat)))
     return std::nullopt;
   return start;
 }
@@ -244,13 +269,11 @@ std::optional<Finding> repeat_in_group(const TopicUse& topic, const ClientUse& g
   const auto start = repeat.times == 0 ? std::nullopt : faulty_start(topic, group, repeat);
   if (!start) return std::nullopt;
   Reason reason = reason_for(*start);
-  for (const ClientEvent* refusal : group.all(ClientEvent::Kind::kRefusedInGroup)) {
-    if (refusal->detail != "OffsetCommit" || refusal->time_ms < repeat.earlier->first_ms) continue;
+  if (const Steps refusals = refused_commits(group, repeat); !refusals.empty())
     reason.evidence += concat(
         " A commit was refused with ",
-        protocol::error_name(protocol::error_from_wire(static_cast<std::int16_t>(refusal->code))), ".");
-    break;
-  }
+        protocol::error_name(protocol::error_from_wire(static_cast<std::int16_t>(refusals.front()->code))),
+        ".");
   return repeated_records(topic, repeat, reader_text(group.name), std::move(reason));
 }
 
@@ -275,24 +298,43 @@ std::array<const ClientEvent*, 2> last_members(const ClientUse& group, const Cli
   return last;
 }
 
-// The repeats that `later` can be: one for each group that began with it, and each connection that began with
-// that group's previous member. Empty unless each of them is a fault.
-std::vector<Repeat> certain_repeats(const TopicUse& topic, const std::vector<const ClientUse*>& groups,
-                                    const Steps& ranges, const ClientEvent& later) {
-  std::vector<Repeat> repeats;
-  for (const ClientUse* group : groups) {
-    const auto [previous, member] = last_members(*group, later);
-    if (member == nullptr || !follows(later, *member)) continue;
-    const std::size_t before = repeats.size();
-    for (const ClientEvent* earlier : ranges) {
-      if (previous == nullptr || earlier->code != later.code || !follows(*earlier, *previous) ||
-          earlier->first_ms + kClocksMs >= member->first_ms)
-        continue;
-      const Repeat& repeat = repeats.emplace_back(earlier, &later);
-      if (repeat.from() >= repeat.to() || !faulty_start(topic, *group, repeat)) return {};
-    }
-    if (repeats.size() == before) return {};
+bool has_just_asked(const ClientUse& group, const Repeat& repeat) {
+  const ClientEvent* answer = handover_of(group, repeat).answer;
+  return answer != nullptr && repeat.later->first_ms - answer->time_ms < kOneStartMs;
+}
+
+// What the group may have fetched last in the partition of `later`, if that is its own: a range of the same
+// connection, or of one that began with its previous member. Empty if `later` cannot be the group's, and one
+// null if it can be its first range.
+Steps possible_predecessors(const ClientUse& group, const Steps& ranges, const ClientEvent& later) {
+  const auto [previous, member] = last_members(group, later);
+  const bool is_new = member != nullptr && follows(later, *member);
+  Steps found;
+  for (const ClientEvent* earlier : ranges) {
+    if (earlier->code != later.code || earlier->first_ms >= later.first_ms) continue;
+    const Repeat repeat{earlier, &later};
+    if (repeat.is_of_one_connection()
+            ? member != nullptr && follows(*earlier, *member) && has_just_asked(group, repeat)
+            : is_new && previous != nullptr && follows(*earlier, *previous) &&
+                  earlier->first_ms + kClocksMs < member->first_ms)
+      found.push_back(earlier);
   }
+  return found.empty() && is_new ? Steps{nullptr} : found;
+}
+
+// The faulty repeats that `later` can be. Empty if it can also be the healthy continuation of a group.
+std::vector<Repeat> unexplained_repeats(const TopicUse& topic, const std::vector<const ClientUse*>& groups,
+                                        const Steps& ranges, const ClientEvent& later) {
+  std::vector<Repeat> repeats;
+  for (const ClientUse* group : groups)
+    for (const ClientEvent* earlier : possible_predecessors(*group, ranges, later)) {
+      if (earlier == nullptr) return {};
+      const Repeat repeat{earlier, &later};
+      if (repeat.from() < repeat.to() && faulty_start(topic, *group, repeat))
+        repeats.push_back(repeat);
+      else if (earlier->number <= later.number)  // A healthy group does not go back before its last start.
+        return {};
+    }
   return repeats;
 }
 
@@ -308,12 +350,12 @@ std::optional<Finding> repeat_in_unknown_group(const TopicUse& topic, const Clie
   if (std::ranges::all_of(ranges, [](const ClientEvent* range) { return names_group(*range); }))
     return std::nullopt;
   for (const ClientEvent* later : ranges | std::views::reverse) {
-    const std::vector<Repeat> repeats = certain_repeats(topic, groups, ranges, *later);
+    const std::vector<Repeat> repeats = unexplained_repeats(topic, groups, ranges, *later);
     if (std::ranges::none_of(repeats, lacks_group)) continue;
     Finding finding = repeated_records(
         topic, std::ranges::min(repeats, {}, [](const Repeat& one) { return one.to() - one.from(); }),
         "One client id",
-        {"A new member of a group had got the partition. The doctor cannot tell which connection is whose, "
+        {"A member of a group had just got the partition. The doctor cannot tell which connection is whose, "
          "because several began within 5 s.",
          "If it reads again on purpose, or had only fetched ahead, nothing is wrong. Otherwise, give each "
          "application its own client.id. The doctor then names the group and the reason."});

@@ -41,7 +41,8 @@ struct TopicUse {
   std::vector<LogEnds> logs = {};  // one for each partition
   std::vector<ClientUse> clients = {};
   std::int64_t now_ms = 0;
-  std::int64_t deleted_ms = 0;  // when an earlier topic of this name was deleted
+  std::int64_t deleted_ms = 0;               // when an earlier topic of this name was deleted
+  std::span<const ClientEvent> events = {};  // all that the brokers have observed; a proxy has none
 
   // A client that has just started is not in trouble yet.
   bool has_lasted(std::int64_t since_ms) const { return now_ms - since_ms >= 10'000; }

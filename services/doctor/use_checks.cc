@@ -38,9 +38,11 @@ Findings check_uses(Job& job, const Examination& known) {
     uses.at(partition.topic)
         .logs.push_back({starts->at(partition), stable_ends->at(partition), ends->at(partition)});
   Findings findings;
-  for (const Topic& topic : topics)
-    for (const auto rules : {waiting_findings, repeat_findings, speed_findings})
-      add(findings, rules(uses.at(topic.name)));
+  for (const Topic& topic : topics) {
+    TopicUse& use = uses.at(topic.name);
+    use.events = known.observed.events;
+    for (const auto rules : {waiting_findings, repeat_findings, speed_findings}) add(findings, rules(use));
+  }
   return findings;
 }
 

@@ -69,7 +69,7 @@ def test_a_healthy_stack_has_no_findings(new_service, stack):
             consumers[at].close()
             consumers[at] = start()
             work(1)
-            assert findings(service.endpoints, patience=20) == []
+            assert not (seen := findings(service.endpoints, patience=20)), [one["evidence"] for one in seen]
     work(2)  # only markers are left
     stack.enter_context(repeating(lambda: work(0.1)))
     time.sleep(2.5)  # the markers stay unread for longer than the doctor's patience

@@ -4,6 +4,7 @@ import re
 import signal
 import subprocess
 import sys
+import time
 
 import pytest
 from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
@@ -11,7 +12,7 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 from console.stage import SMALL, create, doctor, findings, found, member, open_transaction, repeating, write
 from guards.doors import proxy_users
 from guards.stage import Guard, recipe
-from harness.broker import Broker
+from harness.broker import PROGRAM, Broker
 from harness.rest import ask, call, cluster_url, own_url
 from harness.waiting import wait
 
@@ -99,6 +100,45 @@ def test_groups_that_start_together_with_one_client_id(service, name):
                 assert len(consumer.consume(10, 30)) == 10
                 consumer.poll(0.3)
     assert "which connection is whose" in evidence(service, "repeated-records", name)
+
+
+@ONE_NODE
+def test_a_group_that_never_commits_beside_one_with_its_client_id_at_the_end(service, name):
+    create(service, name)
+    write(service, name, TEN)
+    read_ten_and_commit(service, name, 10, 10)
+    time.sleep(5)  # The next start is another one.
+    for _ in range(2):
+        assert findings(service.endpoints, name, 120) == []
+        with consumer_of(service, name) as one, consumer_of(service, name, group_id=f"{name}-mail") as other:
+            wait("it has its partition", lambda: one.poll(0.05) or one.assignment())
+            assert len(other.consume(10, 30)) == 10
+            other.poll(0.6)
+    assert "10 offsets came again" in evidence(service, "repeated-records", name)
+
+
+@ONE_NODE
+def test_a_scale_out_with_a_backlog_is_no_repeat(service, name):
+    create(service, name, 2)
+    write(service, name, [{"value": "x", "partition": number % 2} for number in range(200)])
+    settings = {"enable_auto_commit": True, "heartbeat_interval_ms": 100, "fetch_wait_max_ms": 10}
+    with consumer_of(service, name, **settings) as first:
+        assert len(first.consume(10, 30)) == 10
+        time.sleep(5)  # Members that start together may repeat each other anyway.
+        with consumer_of(service, name, client_id="second", **settings) as second:
+            wait("the second one reads", lambda: (first.poll(0.05), second.poll(0.05))[1])
+            second.poll(0.3)
+            assert findings(service.endpoints, name, 120) == []
+
+
+@pytest.mark.parametrize("words", [["reset"], ["doctor"], ["clients"], ["doctor", "--bundle"], ["doctor", "-b"],
+                                   ["clients", "--command-config"]])
+@pytest.mark.parametrize("address", ["http://ann:xyz@127.0.0.1:1", "ann:xyz@127.0.0.1:1"])
+def test_an_address_in_the_wrong_place_is_not_repeated(words, address, tmp_path):
+    done = subprocess.run([PROGRAM, *words, address], capture_output=True, text=True, cwd=tmp_path, check=False)
+    assert done.returncode == 1
+    assert re.search("--url names an endpoint|takes no login", done.stderr)
+    assert "xyz" not in done.stderr + done.stdout
 
 
 @ONE_NODE

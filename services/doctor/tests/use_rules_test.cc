@@ -45,6 +45,9 @@ class UseRules : public testing::Test {
     step(kNewMember);
     step(commit ? kFoundCommit : kFoundNoCommit, commit.value_or(0));
   }
+  void time_out() {
+    events.push_back({.kind = kLeft, .time_ms = now_ms += 100, .subject = group, .code = 1});
+  }
   void repeat(ClientEvent& event, std::int64_t count, std::int64_t within_ms) {
     event.count = count;
     event.time_ms = now_ms += within_ms;
@@ -53,6 +56,7 @@ class UseRules : public testing::Test {
     add_groups_to_fetches(steps);
     TopicUse use = uses_of_topics(steps, now_ms).at("t");
     use.logs = logs;
+    use.events = events;
     Findings all;
     for (const auto rules : {waiting_findings, repeat_findings, speed_findings}) add(all, rules(use));
     for (const Finding& finding : all) EXPECT_TRUE(finding.is_note);
@@ -68,7 +72,7 @@ class UseRules : public testing::Test {
     return findings().at(0);
   }
 
-  std::vector<ClientEvent> steps;
+  std::vector<ClientEvent> steps, events;
   std::vector<LogEnds> logs{{0, 10, 10}};
   std::string client = "c", group = "g";
   std::int64_t now_ms = 1'000'000, connections = 0;
@@ -251,6 +255,63 @@ TEST_F(UseRules, GroupsThatStartTogetherRepeatOnlyIfThatIsSoWhicheverConnectionI
   EXPECT_THAT(checks_after(0, std::nullopt, 0), IsEmpty()) << "mail may have got nothing before";
 }
 
+TEST_F(UseRules, AGroupThatNeverCommitsRepeatsBesideOneThatWaitsAtTheEnd) {
+  for (int start = 0; start < 2; ++start) {
+    group = "billing";
+    join(10);
+    group = "mail";
+    join(std::nullopt, 0);
+    fetch(10, 10);
+    fetch(0, 10);
+    EXPECT_EQ(checks().size(), static_cast<std::size_t>(start));
+  }
+  EXPECT_THAT(only("repeated-records").evidence, HasSubstr("10 offsets came again"));
+}
+
+TEST_F(UseRules, AMemberThatMissesItsPollRepeatsBesideAnotherGroupOfItsClientId) {
+  for (const char* name : {"billing", "mail"}) {
+    group = name;
+    join(std::nullopt, 0);
+  }
+  fetch(0, 10);
+  fetch(0, 10);
+  fetch(5, 10, true);
+  EXPECT_THAT(checks(), IsEmpty()) << "it has paused";
+  steps.pop_back();
+  now_ms += 6000;
+  step(kSignedOff);
+  step(kFoundNoCommit);
+  fetch(0, 10, true);
+  EXPECT_EQ(only("repeated-records").group, std::nullopt);
+}
+
+TEST_F(UseRules, AScaleOutWithABacklogRepeatsOnlyWhatWasFetchedAhead) {
+  events.push_back({.kind = kLeft, .time_ms = now_ms, .subject = group, .code = 1});
+  join();
+  fetch(0, 10);
+  step(kCommitted, 4);
+  group = "other";
+  time_out();
+  group = "g";
+  join(4);
+  fetch(4, 10);
+  time_out();
+  events.back().time_ms += 1000;
+  EXPECT_THAT(checks(), IsEmpty()) << "no timeout of this group lies between the two";
+}
+
+TEST_F(UseRules, TheAnswerOfTheNextRebalanceShowsNoSeek) {
+  join();
+  fetch(0, 10);
+  step(kCommitted, 4);
+  join(4);
+  fetch(4, 10);
+  ClientEvent& answer = steps[steps.size() - 2];
+  answer.number = 10;
+  repeat(answer, 2, 100);
+  EXPECT_THAT(checks(), IsEmpty());
+}
+
 TEST_F(UseRules, AFirstMemberDoesNotRepeatAnEarlierProgramWithItsId) {
   fetch(0, 10);
   join();
@@ -299,6 +360,7 @@ TEST_F(UseRules, RepeatsNameWhatTheCommitsShow) {
     join();
     fetch(0, 10);
     if (commit) step(kCommitted, *commit);
+    time_out();
     join(commit);
     fetch(start, 10);
     if (commit) step(kCommitted, *commit).client_id = "next";
@@ -311,10 +373,12 @@ TEST_F(UseRules, RepeatsNameWhatTheCommitsShow) {
   EXPECT_THAT(reason_after(9, 9), HasSubstr("committed the offset of the last record"));
   EXPECT_THAT(reason_after(10, 0), HasSubstr("began before the group's commit"));
   EXPECT_THAT(reason_after(4, 4), HasSubstr("went beyond the commit"));
-  step(kRefusedInGroup, 0, "OffsetCommit").code = protocol::wire(protocol::ErrorCode::kUnknownMemberId);
+  events.clear();
+  EXPECT_THAT(checks(), IsEmpty()) << "it has committed, and had only fetched ahead";
+  step(kRefusedInGroup, 0, "OffsetCommit").code = protocol::wire(protocol::ErrorCode::kRebalanceInProgress);
+  EXPECT_THAT(checks(), IsEmpty()) << "it commits again when its partitions are revoked";
+  steps.back().code = protocol::wire(protocol::ErrorCode::kUnknownMemberId);
   EXPECT_THAT(only("repeated-records").evidence, HasSubstr("UNKNOWN_MEMBER_ID"));
-  step(kSignedOff);
-  EXPECT_THAT(checks(), IsEmpty()) << "it has committed and closed, and had only fetched ahead";
 }
 
 TEST_F(UseRules, AMemberThatHasCommittedInAnotherPartitionMayOnlyHaveFetchedAhead) {
@@ -323,7 +387,7 @@ TEST_F(UseRules, AMemberThatHasCommittedInAnotherPartitionMayOnlyHaveFetchedAhea
   step(kCommitted, 5).code = 1;
   join();
   fetch(0, 10);
-  EXPECT_THAT(only("repeated-records").cure, HasSubstr("nothing is wrong"));
+  EXPECT_THAT(checks(), IsEmpty());
 }
 
 TEST_F(UseRules, TheCloseOfAnEarlierMemberDoesNotHideACrash) {
@@ -331,6 +395,7 @@ TEST_F(UseRules, TheCloseOfAnEarlierMemberDoesNotHideACrash) {
   join();
   fetch(0, 10);
   step(kCommitted, 4);
+  time_out();
   join(4);
   fetch(4, 10);
   EXPECT_THAT(only("repeated-records").evidence, HasSubstr("6 offsets came again"));
@@ -357,6 +422,7 @@ TEST_F(UseRules, APartitionWithoutACommitDoesNotMakeThatOfAnotherOneExpire) {
   join();
   fetch(0, 10);
   step(kCommitted, 4);
+  time_out();
   join(4);
   step(kFoundNoCommit).partitions = 3;
   fetch(4, 10);
