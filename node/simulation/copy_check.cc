@@ -63,7 +63,8 @@ std::int64_t end_with_journals(Host& host, const Partition& partition, std::int6
            at += std::ssize(bytes)) {
         if (entry->topic != partition.topic || entry->partition != partition.number) continue;
         if (entry->batches.empty()) end = log_end;  // It cancels the earlier entries.
-        if (entry->from <= end) end = std::max(end, end_of_batches(entry->batches));
+        if (entry->topic_id == partition.topic_id && entry->from <= end)
+          end = std::max(end, end_of_batches(entry->batches));
       }
     }
   }
@@ -134,8 +135,8 @@ void CopyCheck::check_replicas(const Partition& partition, const controller::Par
       std::int64_t& end = found_ends_[{partition, node}];
       // A node removes its folder before it shows the metadata that has moved the replica away.
       if (end < promised) end = end_on_disks(host->second, name).value_or(promised);
-      if (end < promised) end = end_with_journals(host->second, partition, end);
-      if (end < promised)
+      // The journal is read each time, because the node may delete it without having replayed it.
+      if (end < promised && end_with_journals(host->second, partition, end) < promised)
         violate("candidates_are_complete",
                 concat(name, " ends at offset ", end, " on node ", node, ", but had reached ", promised,
                        " at ", time / 1ms, " ms. In sync are ", text_of(state.isr), ", and eligible ",
