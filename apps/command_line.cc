@@ -10,6 +10,7 @@
 #include "apps/storage_tool.h"
 #include "broker/options/all_options.h"
 #include "common/strings/name_hint.h"
+#include "common/strings/url_logins.h"
 #include "tools/framework/print.h"
 #include "tools/rpk/rpk.h"
 #include "tools/tools.h"
@@ -116,7 +117,8 @@ int run_program(std::span<char* const> words) {
   if (const auto invocation = tools::find_invocation(words); invocation.tool != nullptr)
     return tools::run(invocation);
   return refuse_usage("barnabas",
-                      concat("unknown command '", words[1], "'.", did_you_mean(words[1], command_names())),
+                      concat("unknown command '", without_url_logins(words[1]), "'.",
+                             did_you_mean(words[1], command_names())),
                       "barnabas --help lists the commands.\n");
 }
 

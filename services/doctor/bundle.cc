@@ -6,6 +6,7 @@
 #include "common/clock.h"
 #include "common/strings/joined.h"
 #include "common/strings/text.h"
+#include "common/strings/url_logins.h"
 #include "services/admin/json.h"
 #include "services/doctor/wording.h"
 
@@ -16,12 +17,12 @@ constexpr int kBundlePageItems = 5000, kMaxBundlePages = 40;
 
 // Brokers hide the settings that are passwords, but not a login or a key within a URL.
 std::string without_url_secrets(std::string text) {
-  static const re2::RE2 kUrlLogin(R"(://\S*@)"), kUrlQuery(R"((://[^\s?]*)\?\S*)");
+  static const re2::RE2 kUrlQuery(R"((://[^\s?]*)\?\S*)");
   if (!text.contains("://")) return text;
   // A password may contain "?", and a query "@".
   const bool is_ambiguous = text.contains('@') && text.find('?') < text.rfind('@');
   if (is_ambiguous) return text.substr(0, text.find("://")) + "://(hidden)";
-  re2::RE2::GlobalReplace(&text, kUrlLogin, "://(hidden)@");
+  text = without_url_logins(text);
   re2::RE2::GlobalReplace(&text, kUrlQuery, "\\1?(hidden)");
   return text;
 }

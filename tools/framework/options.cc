@@ -1,7 +1,9 @@
 #include "tools/framework/options.h"
 
+#include <algorithm>
 #include <cctype>
 #include <cstdio>
+#include <iterator>
 #include <utility>
 
 #include "common/assert.h"
@@ -102,7 +104,10 @@ const Option* Options::find(std::string_view name) const {
 Result<void, SyntaxError> Options::parse(Arguments arguments, bool is_strict) {
   for (std::size_t next = 0; next < arguments.size();) {
     const std::string& word = arguments[next++];
-    if (word == "--" && !is_strict) break;
+    if (word == "--" && !is_strict) {
+      if (syntax_.is_own) std::ranges::copy(arguments.subspan(next), std::back_inserter(operands_));
+      break;
+    }
     if (!word.starts_with('-') || (word == "-" && !is_strict)) {
       operands_.push_back(word);
       continue;
@@ -119,6 +124,8 @@ Result<void, SyntaxError> Options::parse(Arguments arguments, bool is_strict) {
       print_error_line(unknown_option(word.substr(0, equals), syntax_.options).message);
       throw Exit{1};
     }
+    if (syntax_.is_own && attached && option->value.empty())
+      refuse(concat("--", option->name, " takes no value."));
     // After one dash, joptsimple takes an unknown name for a row of letters.
     if (option == nullptr)
       throw option_failure("UnrecognizedOptionException",

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <cstdio>
 
+#include "common/strings/url_logins.h"
+
 namespace barnabas::tools {
 
 void print(std::string_view text) {
@@ -13,7 +15,8 @@ void print(std::string_view text) {
 // Standard output first, so that the lines of a terminal have the order in which they were written.
 void print_error(std::string_view text) {
   std::fflush(stdout);
-  std::fwrite(text.data(), 1, text.size(), stderr);
+  const std::string shown = without_url_logins(text);  // Errors repeat misplaced arguments.
+  std::fwrite(shown.data(), 1, shown.size(), stderr);
 }
 
 void print_group_error(std::string_view message) {
