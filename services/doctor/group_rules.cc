@@ -23,8 +23,7 @@ struct HostActivity {
   const ClientEvent* last_change = nullptr;
 };
 
-// Kafka's Java client says when it leaves for max.poll.interval.ms.
-// Other clients leave without a reason. Their rebalance timeout is max.poll.interval.ms.
+// Clients other than Java's leave without a reason. Their rebalance timeout is max.poll.interval.ms.
 bool may_have_missed_poll(const ClientEvent& departure, std::int64_t joined_ms) {
   return joined_ms != 0 && departure.number > 0 && departure.time_ms - joined_ms >= departure.number;
 }

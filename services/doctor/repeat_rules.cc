@@ -78,9 +78,10 @@ std::string codec_advice(const TopicUse& topic) {
 
 // Clients drop what they have fetched ahead when they pause, seek or rejoin, so going back once means little.
 std::optional<Finding> going_back(const TopicUse& topic, const ClientUse& client) {
-  const std::int64_t rejoins = std::max<std::int64_t>(client.count(ClientEvent::Kind::kSubscribed) - 1, 0);
+  using enum ClientEvent::Kind;
+  const auto rejoins = std::max<std::int64_t>({client.count(kSubscribed), client.count(kAssigned), 1}) - 1;
   std::map<std::pair<std::int32_t, std::string_view>, Steps> by_connection;
-  for (const ClientEvent* range : client.all(ClientEvent::Kind::kFetchedRange))
+  for (const ClientEvent* range : client.all(kFetchedRange))
     by_connection[connection_of(*range)].push_back(range);
   for (const auto& [connection, ranges] : by_connection) {
     const Repeat repeat = last_repeat(ranges, [](const Repeat&) { return true; });
@@ -113,7 +114,8 @@ Handover handover_of(const ClientUse& group, const Repeat& repeat) {
     if (kept == nullptr || step->time_ms >= kept->time_ms) kept = step;
   };
   Handover found;
-  const ClientEvent* used_commit = nullptr;
+  const ClientEvent *used_commit = nullptr, *no_commit = nullptr;
+  bool has_found_commit = false;
   for (const ClientEvent* step : group.steps) {
     const bool is_here = step->kind == kFoundNoCommit
                              ? (step->partitions & ClientEvent::bit_of(later.code)) != 0
@@ -126,14 +128,16 @@ Handover handover_of(const ClientUse& group, const Repeat& repeat) {
     } else if ((step->kind == kFoundCommit || step->kind == kFoundNoCommit) &&
                step->time_ms > earlier.first_ms && step->first_ms <= later.first_ms + kClocksMs) {
       found.has_asked = true;
+      has_found_commit |= is_here && step->kind == kFoundCommit;
       // A step has only the answer of its last repeat.
       if (!is_here || step->time_ms > later.first_ms + kClocksMs) continue;
-      keep_later(found.answer, step);
+      keep_later(step->kind == kFoundCommit ? found.answer : no_commit, step);
       if (step->kind == kFoundCommit && step->number == later.number) used_commit = step;
     }
   }
-  // One step collects all partitions that ever had no commit, so its time may be that of another partition.
   if (used_commit != nullptr) found.answer = used_commit;
+  // One step collects all partitions that ever had no commit, so its time may be that of another partition.
+  if (!has_found_commit) found.answer = no_commit;
   return found;
 }
 
@@ -213,67 +217,72 @@ Reason reason_for(Start start) {
     case Start::kMidway:
       break;
   }
-  return {
-      "The group had lost a member, and the earlier fetches went beyond the commit that the later one found.",
-      "Records that were only fetched ahead do no harm. Close the consumer before its process ends, and "
-      "keep each poll within max.poll.interval.ms."};
+  return {"In between, the group had lost a member.",
+          "Its partitions continue at their last commits, which does no harm if it had only fetched ahead. "
+          "Close the consumer before its process ends, and keep each poll within max.poll.interval.ms."};
 }
 
-// Those since the earlier range began.
-Steps refused_commits(const ClientUse& group, const Repeat& repeat) {
-  Steps refusals = group.all(ClientEvent::Kind::kRefusedInGroup);
-  std::erase_if(refusals, [&](const ClientEvent* refusal) {
-    return refusal->detail != "OffsetCommit" || refusal->time_ms < repeat.earlier->first_ms;
-  });
-  return refusals;
-}
-
-// Members drop what they have fetched ahead at each rebalance and when they close. So in a group that
-// commits, a repeat counts only if a member was gone before its last commit.
+// By a timeout, or because it left and came back on its old connections, as librdkafka does after a missed
+// poll.
 bool has_lost_member(const TopicUse& topic, const ClientUse& group, const Repeat& repeat) {
-  const auto is_timeout = [&](const ClientEvent& event) {
-    return has_timed_out(event) && event.subject == group.name && event.time_ms >= repeat.earlier->first_ms &&
-           event.time_ms <= repeat.later->first_ms + kClocksMs;
-  };
-  const auto is_of_former_member = [](const ClientEvent* refusal) {
-    return refusal->code == protocol::wire(protocol::ErrorCode::kUnknownMemberId);
-  };
-  return std::ranges::any_of(topic.events, is_timeout) ||
-         std::ranges::any_of(refused_commits(group, repeat), is_of_former_member);
+  const std::int64_t end_ms = repeat.later->first_ms + kClocksMs;
+  const ClientEvent* departure = nullptr;
+  bool has_returned = false;
+  for (const ClientEvent& event : topic.events) {
+    if (event.time_ms < repeat.earlier->first_ms || event.time_ms > end_ms || event.subject != group.name)
+      continue;
+    if (has_timed_out(event)) return true;
+    if (event.client_id != repeat.later->client_id || event.host != repeat.later->host) continue;
+    if (event.kind == ClientEvent::Kind::kLeft && departure == nullptr) departure = &event;
+    has_returned |= event.kind == ClientEvent::Kind::kJoined && departure != nullptr;
+  }
+  if (!has_returned || !repeat.is_of_one_connection()) return false;
+  const ClientEvent* newcomer = group.last(ClientEvent::Kind::kNewMember);
+  return newcomer != nullptr && newcomer->time_ms < departure->time_ms;
 }
 
-// Members that start together rebalance before they have anything to commit.
-bool is_first_rebalance(const ClientUse& group, const Repeat& repeat) {
-  const ClientEvent* farewell = group.last(ClientEvent::Kind::kSignedOff);
-  return (farewell == nullptr || farewell->time_ms < repeat.earlier->first_ms) &&
-         repeat.later->first_ms - repeat.earlier->first_ms < kOneStartMs;
+// A member that stays can be rebalanced before its first commit is due.
+bool may_still_commit(const TopicUse& topic, const ClientUse& group, const Repeat& repeat) {
+  const auto is_between = [&repeat](const ClientEvent* step) {
+    return step->time_ms >= repeat.earlier->first_ms && step->first_ms <= repeat.later->first_ms + kClocksMs;
+  };
+  return std::ranges::none_of(group.all(ClientEvent::Kind::kSignedOff), is_between) &&
+         !has_lost_member(topic, group, repeat) &&
+         (group.last(ClientEvent::Kind::kCommitted) != nullptr ||
+          !topic.has_lasted(repeat.earlier->first_ms));
 }
 
 // Empty if the repeat is no fault of the group, or its reason is unknown.
 std::optional<Start> faulty_start(const TopicUse& topic, const ClientUse& group, const Repeat& repeat) {
   const Handover handover = handover_of(group, repeat);
   const std::optional<Start> start = start_of(topic, repeat, handover);
-  // A connection that goes back without asking has paused or seeks.
-  if ((start == Start::kUnasked && repeat.is_of_one_connection()) ||
-      (start == Start::kNoProgress && is_first_rebalance(group, repeat)) ||
-      (start == Start::kMidway && !has_lost_member(topic, group, repeat)))
+  // Members drop what they have fetched ahead at each rebalance, and when they close.
+  if (!start || start == Start::kMidway)
+    return has_lost_member(topic, group, repeat) ? std::optional(Start::kMidway) : std::nullopt;
+  // A connection that goes back without asking has paused or seeks. Commits do not expire while it lasts.
+  if (((start == Start::kUnasked || start == Start::kLostCommit) && repeat.is_of_one_connection()) ||
+      (start == Start::kNoProgress && may_still_commit(topic, group, repeat)))
     return std::nullopt;
   return start;
 }
 
 std::optional<Finding> repeat_in_group(const TopicUse& topic, const ClientUse& group) {
   const Steps ranges = group.all(ClientEvent::Kind::kFetchedRange);
-  // A pause must not hide a restart.
+  // A pause must not hide a restart, nor a healthy rebalance a crash.
   Repeat repeat = last_repeat(ranges, [](const Repeat& one) { return !one.is_of_one_connection(); });
   if (repeat.times == 0) repeat = last_repeat(ranges, [](const Repeat&) { return true; });
+  if (repeat.times != 0 && !faulty_start(topic, group, repeat))
+    repeat = last_repeat(ranges, [&](const Repeat& one) { return has_lost_member(topic, group, one); });
   const auto start = repeat.times == 0 ? std::nullopt : faulty_start(topic, group, repeat);
   if (!start) return std::nullopt;
   Reason reason = reason_for(*start);
-  if (const Steps refusals = refused_commits(group, repeat); !refusals.empty())
+  for (const ClientEvent* refusal : group.all(ClientEvent::Kind::kRefusedInGroup)) {
+    if (refusal->detail != "OffsetCommit" || refusal->time_ms < repeat.earlier->first_ms) continue;
     reason.evidence += concat(
         " A commit was refused with ",
-        protocol::error_name(protocol::error_from_wire(static_cast<std::int16_t>(refusals.front()->code))),
-        ".");
+        protocol::error_name(protocol::error_from_wire(static_cast<std::int16_t>(refusal->code))), ".");
+    break;
+  }
   return repeated_records(topic, repeat, reader_text(group.name), std::move(reason));
 }
 
@@ -298,9 +307,12 @@ std::array<const ClientEvent*, 2> last_members(const ClientUse& group, const Cli
   return last;
 }
 
-bool has_just_asked(const ClientUse& group, const Repeat& repeat) {
+// Whether the later range began where the group had just been told to.
+bool is_at_new_start(const ClientUse& group, const Repeat& repeat) {
   const ClientEvent* answer = handover_of(group, repeat).answer;
-  return answer != nullptr && repeat.later->first_ms - answer->time_ms < kOneStartMs;
+  return answer != nullptr && repeat.later->first_ms - answer->time_ms < kOneStartMs &&
+         repeat.later->number ==
+             (answer->kind == ClientEvent::Kind::kFoundCommit ? answer->number : repeat.earlier->number);
 }
 
 // What the group may have fetched last in the partition of `later`, if that is its own: a range of the same
@@ -308,18 +320,22 @@ bool has_just_asked(const ClientUse& group, const Repeat& repeat) {
 // null if it can be its first range.
 Steps possible_predecessors(const ClientUse& group, const Steps& ranges, const ClientEvent& later) {
   const auto [previous, member] = last_members(group, later);
-  const bool is_new = member != nullptr && follows(later, *member);
-  Steps found;
-  for (const ClientEvent* earlier : ranges) {
-    if (earlier->code != later.code || earlier->first_ms >= later.first_ms) continue;
-    const Repeat repeat{earlier, &later};
-    if (repeat.is_of_one_connection()
-            ? member != nullptr && follows(*earlier, *member) && has_just_asked(group, repeat)
-            : is_new && previous != nullptr && follows(*earlier, *previous) &&
-                  earlier->first_ms + kClocksMs < member->first_ms)
-      found.push_back(earlier);
+  if (member == nullptr) return {};
+  Steps of_connection, of_previous;
+  for (const ClientEvent* earlier : ranges)
+    if (earlier->code == later.code && earlier->first_ms < later.first_ms)
+      (connection_of(*earlier) == connection_of(later) ? of_connection : of_previous).push_back(earlier);
+  if (!of_connection.empty()) {
+    const bool is_own =
+        follows(*of_connection.front(), *member) && is_at_new_start(group, {of_connection.back(), &later});
+    return is_own ? Steps{of_connection.back()} : Steps{};
   }
-  return found.empty() && is_new ? Steps{nullptr} : found;
+  if (!follows(later, *member)) return {};
+  std::erase_if(of_previous, [&](const ClientEvent* earlier) {
+    return previous == nullptr || !follows(*earlier, *previous) ||
+           earlier->first_ms + kClocksMs >= member->first_ms;
+  });
+  return of_previous.empty() ? Steps{nullptr} : of_previous;
 }
 
 // The faulty repeats that `later` can be. Empty if it can also be the healthy continuation of a group.
@@ -335,6 +351,10 @@ std::vector<Repeat> unexplained_repeats(const TopicUse& topic, const std::vector
       else if (earlier->number <= later.number)  // A healthy group does not go back before its last start.
         return {};
     }
+  // A rebalance also moves partitions to connections that began long before.
+  for (const ClientUse* group : groups)
+    for (const Repeat& repeat : repeats)
+      if (handover_of(*group, repeat).has_asked && !faulty_start(topic, *group, repeat)) return {};
   return repeats;
 }
 

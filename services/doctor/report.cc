@@ -51,7 +51,8 @@ void add_findings(Report& report, const Json& found) {
   if (found.contains("observing_node_ids") && found.at("observing_node_ids").empty())
     report.text +=
         "Refused clients and misspelled topics show only on brokers of Barnabas, without a proxy.\n"
-        "What consumers fetch shows there too, and in a proxy with a timeline.\n";
+        "What consumers fetch shows there too, and a proxy with a timeline shows it to its token and its "
+        "tenants.\n";
   if (const std::int64_t topics = found.value("unsampled_topic_count", 0); topics > 0)
     report.text +=
         concat("The doctor has not read the records of ", doctor::counted(topics, "further topic"), ".\n");

@@ -69,7 +69,7 @@ def test_a_healthy_stack_has_no_findings(new_service, stack):
             consumers[at].close()
             consumers[at] = start()
             work(1)
-            assert not (seen := findings(service.endpoints, patience=20)), [one["evidence"] for one in seen]
+            assert [one["evidence"] for one in findings(service.endpoints, patience=20)] == []
     work(2)  # only markers are left
     stack.enter_context(repeating(lambda: work(0.1)))
     time.sleep(2.5)  # the markers stay unread for longer than the doctor's patience
@@ -136,8 +136,8 @@ def test_a_hanging_transaction_is_cured_by_the_command_in_its_finding(service, n
     finding = found(service.endpoints, "blocking-transaction", name)
     service.tool("transactions", *finding["cure"].partition("kafka-transactions ")[2].split())
     # The batch has the timestamp 1.
-    checks = {one["check"] for one in findings(service.endpoints, name)}
-    assert checks == {"aborted-records", "old-timestamps"}
+    wait("only the facts about its records are left", lambda: {"aborted-records", "old-timestamps"} == {
+        one["check"] for one in findings(service.endpoints, name)})
 
 
 def examination(service, seconds):

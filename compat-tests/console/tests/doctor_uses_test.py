@@ -131,14 +131,38 @@ def test_a_scale_out_with_a_backlog_is_no_repeat(service, name):
             assert findings(service.endpoints, name, 120) == []
 
 
-@pytest.mark.parametrize("words", [["reset"], ["doctor"], ["clients"], ["doctor", "--bundle"], ["doctor", "-b"],
-                                   ["clients", "--command-config"]])
+@pytest.mark.parametrize("words", [["reset"], ["doctor"], ["clients"], ["doctor", "--bundle"],
+                                   ["doctor", "-b"], ["clients", "--command-config"]])
 @pytest.mark.parametrize("address", ["http://ann:xyz@127.0.0.1:1", "ann:xyz@127.0.0.1:1"])
 def test_an_address_in_the_wrong_place_is_not_repeated(words, address, tmp_path):
-    done = subprocess.run([PROGRAM, *words, address], capture_output=True, text=True, cwd=tmp_path, check=False)
+    done = subprocess.run([PROGRAM, *words, address], capture_output=True, text=True, cwd=tmp_path,
+                          check=False)
     assert done.returncode == 1
     assert re.search("--url names an endpoint|takes no login", done.stderr)
     assert "xyz" not in done.stderr + done.stdout
+
+
+@pytest.mark.parametrize("words", [[], ["doctor", "--patience"], ["doctor", "--"], ["group", "list"]])
+def test_an_error_hides_the_login_of_an_address(words):
+    done = subprocess.run([PROGRAM, *words, "http://ann:xyz@127.0.0.1:1"], capture_output=True, text=True,
+                          check=False)
+    assert done.returncode != 0
+    assert re.search(r"http://\(hidden\)@127|takes only options", done.stderr)
+    assert "xyz" not in done.stderr + done.stdout
+
+
+@ONE_NODE
+def test_a_member_that_misses_a_poll_after_its_first_commit(service, name):
+    create(service, name)
+    write(service, name, TEN)
+    with consumer_of(service, name, session_timeout_ms=3000, max_poll_interval_ms=3000,
+                     heartbeat_interval_ms=200) as consumer:
+        assert len(consumer.consume(4, 30)) == 4
+        consumer.commit(asynchronous=False)
+        assert len(consumer.consume(6, 30)) == 6
+        time.sleep(4.5)  # The handler is slow.
+        with repeating(lambda: consumer.poll(0.05)):
+            assert "lost a member" in evidence(service, "repeated-records", name)
 
 
 @ONE_NODE

@@ -200,6 +200,7 @@ TEST_F(UseRules, EachGroupOfOneClientIdMayGetARecordOnce) {
     fetch(0, 10);
   }
   EXPECT_THAT(checks(), IsEmpty());
+  step(kSignedOff);
   join();
   fetch(0, 10);
   EXPECT_EQ(only("repeated-records").group, "mail");
@@ -210,6 +211,7 @@ TEST_F(UseRules, AProgramThatStartsWithAMemberOfItsIdLeavesTheGroupUnknown) {
   fetch(0, 10);
   fetch(0, 10);
   EXPECT_THAT(checks(), IsEmpty());
+  step(kSignedOff);
   join();
   fetch(0, 10);
   EXPECT_EQ(only("repeated-records").group, std::nullopt) << "either connection may have been the member's";
@@ -264,6 +266,7 @@ TEST_F(UseRules, AGroupThatNeverCommitsRepeatsBesideOneThatWaitsAtTheEnd) {
     fetch(10, 10);
     fetch(0, 10);
     EXPECT_EQ(checks().size(), static_cast<std::size_t>(start));
+    step(kSignedOff);
   }
   EXPECT_THAT(only("repeated-records").evidence, HasSubstr("10 offsets came again"));
 }
@@ -312,6 +315,90 @@ TEST_F(UseRules, TheAnswerOfTheNextRebalanceShowsNoSeek) {
   EXPECT_THAT(checks(), IsEmpty());
 }
 
+TEST_F(UseRules, ARebalanceBeforeTheFirstCommitCountsOnlyIfNoCommitFollows) {
+  join();
+  fetch(0, 10);
+  join(std::nullopt, 0);
+  fetch(0, 10);
+  now_ms += 1000;
+  step(kSignedOff);
+  EXPECT_THAT(checks(), IsEmpty());
+  now_ms += 10'000;
+  EXPECT_THAT(only("repeated-records").evidence, HasSubstr("committed nothing"));
+  step(kCommitted, 10);
+  EXPECT_THAT(checks(), IsEmpty());
+}
+
+TEST_F(UseRules, AScaleOutDoesNotHideAnEarlierCrash) {
+  join();
+  fetch(0, 5);
+  step(kCommitted, 2);
+  time_out();
+  join(2);
+  fetch(2, 10);
+  step(kCommitted, 7);
+  join(7);
+  fetch(7, 10);
+  EXPECT_THAT(only("repeated-records").evidence, HasSubstr("3 offsets came again, from offset 2"));
+}
+
+TEST_F(UseRules, AMemberThatLeavesAndReturnsOnItsConnectionsWasLost) {
+  join();
+  fetch(0, 10);
+  step(kCommitted, 4);
+  now_ms += 6000;
+  for (const ClientEvent::Kind kind : {kLeft, kJoined})
+    events.push_back({kind, now_ms += 100, group, client, "host"});
+  step(kFoundCommit, 4);
+  fetch(4, 10, true);
+  EXPECT_THAT(only("repeated-records").evidence, HasSubstr("lost a member"));
+  step(kNewMember).partitions = 2;
+  EXPECT_THAT(checks(), IsEmpty()) << "another member has restarted";
+}
+
+TEST_F(UseRules, ACommitHasNotExpiredIfTheNextRebalanceFindsIt) {
+  logs.emplace_back();
+  join();
+  fetch(0, 10);
+  step(kCommitted, 4);
+  join(4);
+  const std::size_t answer = steps.size() - 1;
+  step(kFoundNoCommit).partitions = 3;
+  fetch(4, 10);
+  steps[answer].number = 6;
+  repeat(steps[answer], 2, 1000);
+  EXPECT_THAT(checks(), IsEmpty());
+}
+
+TEST_F(UseRules, AConnectionMayGoBackAfterEachAssignmentWithoutARejoin) {
+  fetch(0, 10);
+  for (const std::int64_t from : {3, 5}) fetch(from, 10, true);
+  step(kAssigned).count = 3;
+  EXPECT_THAT(checks(), IsEmpty());
+}
+
+TEST_F(UseRules, AConnectionThatPausesIsNotThatOfAnotherGroupsNewMember) {
+  for (const char* name : {"billing", "mail"}) {
+    group = name;
+    join(std::nullopt, 0);
+  }
+  fetch(0, 10);
+  fetch(0, 10);
+  join();
+  fetch(4, 10, true);
+  EXPECT_THAT(checks(), IsEmpty());
+}
+
+TEST_F(UseRules, ACommitHasNotExpiredIfAConnectionPausesWhileAnotherPartitionHasNone) {
+  logs.emplace_back();
+  join();
+  fetch(0, 10);
+  step(kCommitted, 4);
+  step(kFoundNoCommit).partitions = 3;
+  fetch(4, 10, true);
+  EXPECT_THAT(checks(), IsEmpty());
+}
+
 TEST_F(UseRules, AFirstMemberDoesNotRepeatAnEarlierProgramWithItsId) {
   fetch(0, 10);
   join();
@@ -339,6 +426,7 @@ TEST_F(UseRules, ARecordWhoseReceiptWasNotShownMayComeAgain) {
 TEST_F(UseRules, APauseDoesNotHideARestart) {
   join();
   fetch(0, 5);
+  step(kSignedOff);
   join();
   fetch(0, 10);
   fetch(8, 10, true);
@@ -372,13 +460,11 @@ TEST_F(UseRules, RepeatsNameWhatTheCommitsShow) {
       HasSubstr("10 offsets came again, from offset 0 of partition 0. The earlier member committed nothing"));
   EXPECT_THAT(reason_after(9, 9), HasSubstr("committed the offset of the last record"));
   EXPECT_THAT(reason_after(10, 0), HasSubstr("began before the group's commit"));
-  EXPECT_THAT(reason_after(4, 4), HasSubstr("went beyond the commit"));
-  events.clear();
-  EXPECT_THAT(checks(), IsEmpty()) << "it has committed, and had only fetched ahead";
-  step(kRefusedInGroup, 0, "OffsetCommit").code = protocol::wire(protocol::ErrorCode::kRebalanceInProgress);
-  EXPECT_THAT(checks(), IsEmpty()) << "it commits again when its partitions are revoked";
-  steps.back().code = protocol::wire(protocol::ErrorCode::kUnknownMemberId);
+  EXPECT_THAT(reason_after(4, 4), HasSubstr("lost a member"));
+  step(kRefusedInGroup, 0, "OffsetCommit").code = protocol::wire(protocol::ErrorCode::kUnknownMemberId);
   EXPECT_THAT(only("repeated-records").evidence, HasSubstr("UNKNOWN_MEMBER_ID"));
+  events.clear();
+  EXPECT_THAT(checks(), IsEmpty()) << "it had only fetched ahead, and the refusal may be that of a tool";
 }
 
 TEST_F(UseRules, AMemberThatHasCommittedInAnotherPartitionMayOnlyHaveFetchedAhead) {
@@ -426,7 +512,7 @@ TEST_F(UseRules, APartitionWithoutACommitDoesNotMakeThatOfAnotherOneExpire) {
   join(4);
   step(kFoundNoCommit).partitions = 3;
   fetch(4, 10);
-  EXPECT_THAT(only("repeated-records").evidence, HasSubstr("went beyond the commit"));
+  EXPECT_THAT(only("repeated-records").evidence, HasSubstr("lost a member"));
 }
 
 TEST_F(UseRules, AnotherProgramWithTheIdOfAMemberIsNoRepeat) {
