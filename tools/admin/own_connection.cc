@@ -65,10 +65,6 @@ OwnConnection::OwnConnection(const Given& given)
       brokers_(first_named(given.brokers, kBrokers, file_, "bootstrap.servers")),
       registry_(first_named(given.schema_registry, kSchemaRegistry, file_, "schema.registry.url")) {
   if (!brokers_) return;
-  // Later errors would repeat the address with its password.
-  if (brokers_->contains('@'))
-    throw illegal_argument(
-        "The address of a broker takes no login. Put it into the file of --command-config.");
   std::vector<std::string> brokers = split(*brokers_, ',');
   std::erase(brokers, "");
   for (std::string& broker : brokers)

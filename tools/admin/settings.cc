@@ -50,6 +50,9 @@ std::vector<client::Address> parse_servers(std::string_view list, std::string_vi
   for (const std::string& text : split(list, ',')) {
     if (text.empty()) continue;
     auto address = parse_address(text);
+    // The errors below would repeat the address with its password.
+    if (text.contains('@'))
+      refuse_creation(client, "The address of a broker takes no login. Put it into the client's properties.");
     if (!address) refuse_creation(client, concat("Invalid url in bootstrap.servers: ", text));
     if (const auto found = network::resolve_for_connecting(address->host, address->port)) {
       servers.push_back(std::move(*address));

@@ -132,7 +132,8 @@ def test_a_scale_out_with_a_backlog_is_no_repeat(service, name):
 
 
 @pytest.mark.parametrize("words", [["reset"], ["doctor"], ["clients"], ["doctor", "--bundle"],
-                                   ["doctor", "-b"], ["clients", "--command-config"]])
+                                   ["doctor", "-b"], ["clients", "--command-config"],
+                                   ["topics", "--list", "--bootstrap-server"]])
 @pytest.mark.parametrize("address", ["http://ann:xyz@127.0.0.1:1", "ann:xyz@127.0.0.1:1"])
 def test_an_address_in_the_wrong_place_is_not_repeated(words, address, tmp_path):
     done = subprocess.run([PROGRAM, *words, address], capture_output=True, text=True, cwd=tmp_path,
