@@ -1,16 +1,13 @@
 """Saves the sums and the failed tests of each complete run of a part, and generates docs/compatibility.md."""
 import datetime
 import json
-import os
-import platform
 import re
-import subprocess
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
-from harness.broker import PROGRAM, ROOT
+from harness.broker import ROOT
 from harness.calls import ask
 from harness.codec import APIS
 from harness.layouts import running
@@ -31,11 +28,10 @@ against Barnabas, and the requests that Barnabas serves.
 The tests use librdkafka {librdkafka}, Apache Kafka and its Java clients {kafka}, confluent-kafka {python} and
 franz-go {go}. Each row is the last complete run of `./dev compat PART`. A test counts as skipped if it cannot
 run on the machine, or if it is marked with a known fault. A layout is what the clients connect to: one node,
-a cluster or the proxy. A run can have used the versions before these. A dash means that the run has not
-recorded its commit and machine.
+a cluster or the proxy. A run can have used the versions before these.
 
-| part | content | passed | failed | skipped | date | commit | machine |
-| --- | --- | ---: | ---: | ---: | --- | --- | --- |
+| part | content | passed | failed | skipped | date |
+| --- | --- | ---: | ---: | ---: | --- |
 {results}
 
 ### Failed tests
@@ -84,27 +80,10 @@ def file_of(part: str, options: str) -> Path:
     return RESULTS / f"{part}{options.replace(' ', '_')}.json"
 
 
-def commit_of(part: str) -> str:
-    """The commit that the tested program names. Other parts test what they build from the checkout."""
-    uses_program = {"barnabas", "workload", "clients"} & set(PARTS[part].needs.split())
-    command = [str(PROGRAM), "--version"] if uses_program else ["git", "rev-parse", "HEAD"]
-    try:
-        said = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False).stdout
-    except FileNotFoundError:
-        return "-"
-    return found[0] if (found := re.search("[0-9a-f]{8}", said)) else "-"
-
-
-def machine() -> str:
-    model = re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
-    return f"{len(os.sched_getaffinity(0))} cores of {model[1] if model else platform.machine()}"
-
-
 def store(part: str, options: str, totals: Mapping[str, int], failures: Iterable[str]) -> None:
     """`failures` has the names of the failed tests, or the reason why the run has ended early."""
     RESULTS.mkdir(parents=True, exist_ok=True)
-    saved = {"date": str(datetime.date.today()), "commit": commit_of(part), "machine": machine(),
-             "totals": totals, "failures": sorted(set(failures))}
+    saved = {"date": str(datetime.date.today()), "totals": totals, "failures": sorted(set(failures))}
     file_of(part, options).write_text(json.dumps(saved))
 
 
@@ -128,10 +107,9 @@ def runs() -> Iterator[tuple[str, str, dict[str, Any]]]:
 def cells_of(label: str, saved: Mapping[str, Any], old_page: str) -> str:
     """The cells from `passed` on. A run without a saved result keeps those of the old page."""
     if saved:
-        cells = {"commit": "-", "machine": "-", **saved, **saved["totals"]}
-        return " {passed} | {failed} | {skipped} | {date} | {commit} | {machine} |".format(**cells)
+        return " {passed} | {failed} | {skipped} | {date} |".format(**saved, **saved["totals"])
     old = re.search(rf"^\| {re.escape(label)} \|[^|]*\|(.*)", old_page, re.MULTILINE)
-    return old[1] if old else " | | | not run | | |"
+    return old[1] if old else " | | | not run |"
 
 
 def result_rows(old_page: str) -> list[str]:

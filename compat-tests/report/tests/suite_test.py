@@ -94,16 +94,4 @@ def test_the_page_has_saved_sums_and_keeps_other_rows(monkeypatch, tmp_path):
     old, saved, never = results.result_rows("| `a` | older words | 9 | 0 | 0 | 2026-01-01 |")
     assert old == "| `a` | about | 9 | 0 | 0 | 2026-01-01 |"
     assert saved.startswith("| `a --b` |  | 3 | 2 | 1 | 20")
-    assert never == "| `c` | c | | | | not run | | |"
-
-
-def test_a_row_names_the_commit_of_the_program_and_the_machine(monkeypatch, tmp_path):
-    monkeypatch.setattr(results, "RESULTS", tmp_path)
-    monkeypatch.setattr(results, "PARTS", {"a": Part("", "barnabas", "about")})
-    monkeypatch.setattr(results, "PROGRAM", tmp_path / "program")
-    results.PROGRAM.write_text("#!/bin/sh\necho 'barnabas 0.2.0 (0123abcd)'\n")
-    results.PROGRAM.chmod(0o755)
-    results.store("a", "", {"passed": 1, "failed": 0, "skipped": 0}, [])
-    commit, machine = results.result_rows("")[0].split(" | ")[-2:]
-    assert commit == "0123abcd"
-    assert " cores of " in machine
+    assert never == "| `c` | c | | | | not run |"
