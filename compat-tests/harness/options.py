@@ -20,7 +20,7 @@ OPTIONS: dict[str, tuple[dict[str, Any], str]] = {
     "--seed": (NUMBER, "of the first round; the next ones count up"),
     "--nodes": ({**NUMBER, "default": 1}, "number of brokers"),
     "--only": (SEVERAL, "only the tests with this in their name"),
-    "--regenerate": (FLAG, "writes docs/routes.md and docs/metrics.md"),
+    "--regenerate": (FLAG, "writes docs/metrics.md"),
     # Clients and tools.
     "--group-protocol": ({**SEVERAL, "choices": ["classic", "consumer"]}, "of librdkafka's suite"),
     "--encrypt": (FLAG, "librdkafka's suite runs through a proxy that encrypts all topics"),

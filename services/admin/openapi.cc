@@ -3,10 +3,13 @@
 #include <memory>
 #include <mutex>
 #include <set>
+#include <utility>
 
 #include "common/strings/letter_case.h"
 #include "common/strings/text.h"
+#include "protocol/acl_names.h"
 #include "services/admin/json.h"
+#include "services/admin/row.h"
 
 namespace barnabas::services {
 namespace {
@@ -107,8 +110,27 @@ Json error_json(std::string_view description) {
   return {{"description", description}, {"content", content("application/json", reference("Error"))}};
 }
 
+// The names are those that the routes for ACLs take.
+std::string describe_right(const Right& right) {
+  if (right.is_for_each) return "A user needs an ACL for each resource that the request names or lists.";
+  if (!right.operation) return "A user needs no ACL.";
+  return concat("A user needs the ACL ",
+                protocol::acl_name(protocol::kAclOperations, std::to_underlying(*right.operation)),
+                " on the ", protocol::acl_name(protocol::kAclResourceTypes, std::to_underlying(right.type)),
+                right.or_on_cluster ? " or on the CLUSTER." : ".");
+}
+
+// Returns null for a route that knows no ACLs, such as a probe or a test control.
+const Right* right_of(const Route& route) {
+  for (const Rows* rows : {&all_rows(), &redpanda_rows()})
+    if (const auto row = std::ranges::find(*rows, route.operation_id, &Row::id); row != rows->end())
+      return &row->right;
+  return nullptr;
+}
+
 Json operation_json(const Route& route) {
   Json operation{{"operationId", route.operation_id}, {"summary", route.summary}};
+  if (const Right* right = right_of(route)) operation["description"] = describe_right(*right);
   if (Json parameters = parameters_json(route); !parameters.empty())
     operation["parameters"] = std::move(parameters);
   if (!route.request_schema.empty()) {

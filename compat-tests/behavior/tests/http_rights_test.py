@@ -151,6 +151,22 @@ def test_every_route_has_its_rights_tested(service):
             assert set(methods) == {method.lower() for method, path, *_ in ROUTES if re.fullmatch(own, path)}
 
 
+def test_openapi_names_the_acl_of_each_route(service):
+    root = "/barnabas/v1/clusters/{cluster_id}"
+    said = {(method.upper(), pattern.removeprefix(root)): operation.get("description")
+            for pattern, methods in call("GET", f"{service.endpoints[0]}/openapi.json")["paths"].items()
+            for method, operation in methods.items() if pattern.startswith(("/v3/", "/barnabas/v1/"))}
+    assert [route for route, text in said.items() if not text] == []
+    assert said["GET", "/features"] == "A user needs no ACL."
+    assert said["DELETE", "/v3/clusters/{cluster_id}/topics/{topic_name}"] == (
+        "A user needs the ACL DELETE on the TOPIC or on the CLUSTER.")
+    for method, path, _, rights, _ in ROUTES:
+        text = next(text for (verb, pattern), text in said.items() if verb == method
+                    and re.fullmatch(re.sub(r"{\w+}", "[^/]+", pattern) + r"(\?.*)?", path))
+        if "for each resource" not in text:
+            assert [" ".join(one) for one in re.findall(r"ACL (\w+) on the (\w+)", text)] == rights[:1], path
+
+
 def test_a_refused_request_changes_nothing(service, url, bob, name):
     call("POST", f"{cluster_url(service.endpoints[0])}/topics", {"topic_name": name})
     body = {"topics": [{"topic_name": "t"}, {"topic_name": name}], "to": "latest"}

@@ -1,4 +1,4 @@
-"""The generated pages of routes and metrics are complete and current."""
+"""The generated page of metrics is complete and current."""
 import difflib
 import uuid
 
@@ -9,13 +9,10 @@ from guards.stage import Guard, errors
 from harness import calls
 from harness.broker import ROOT, Broker, write_properties
 from harness.certificates import Certificates
-from harness.layouts import TOKEN
 from harness.nodes import new_nodes, start_all
 from harness.waiting import eventually, wait
 from harness.wire import Connection
-from manual.metrics_page import declared, lacking, metrics_page, scrape
-from manual.reference import COMMAND
-from manual.routes_page import routes_page
+from manual.metrics_page import COMMAND, declared, lacking, metrics_page, scrape
 
 pytestmark = pytest.mark.quick
 SETTINGS = {"remote.log.storage.system.enable": "true", "offsets.topic.num.partitions": 1,
@@ -24,24 +21,8 @@ SETTINGS = {"remote.log.storage.system.enable": "true", "offsets.topic.num.parti
             "share.coordinator.snapshot.update.records.per.snapshot": 0}
 
 
-@pytest.fixture
-def compare(request):
-    def check(name, text):
-        if request.config.option.regenerate:
-            (ROOT / name).write_text(text)
-        changes = list(difflib.unified_diff((ROOT / name).read_text().splitlines(), text.splitlines(), n=0))
-        assert not changes, "\n".join([f"{name} is stale; regenerate it: {COMMAND}", *changes[2:]])
-    return check
-
-
 def endpoint(node):
     return f"http://127.0.0.1:{node.admin_port}"
-
-
-def test_the_reference_has_the_routes(tmp_path, compare):
-    with (Broker(tmp_path / "node", {"barnabas.test.controls": "true", "admin.token": TOKEN}) as node,
-          Guard(tmp_path / "proxy", node.address, "") as proxy):
-        compare("docs/routes.md", routes_page(endpoint(node), proxy.http))
 
 
 def reject_a_record(node, client):
@@ -77,7 +58,7 @@ def provoke_metrics(node, client, proxy):
     assert calls.create(proxy.address, "forbidden", [1]) != 0
 
 
-def test_the_reference_has_the_metrics(tmp_path, stack, compare):
+def test_the_reference_has_the_metrics(tmp_path, stack, request):
     (tmp_path / "store").mkdir()
     nodes = new_nodes([Broker] * 3, tmp_path, {**SETTINGS, "barnabas.remote.url": f"file://{tmp_path}/store"})
     tls = Certificates(tmp_path / "tls", 0).settings()
@@ -109,4 +90,8 @@ def test_the_reference_has_the_metrics(tmp_path, stack, compare):
     except AssertionError as error:
         error.add_note(f"let provoke_metrics() cause these: {lacking(wanted, of_nodes | of_proxies | lag)}")
         raise
-    compare("docs/metrics.md", metrics_page(of_nodes, of_proxies, lag))
+    page, text = ROOT / "docs/metrics.md", metrics_page(of_nodes, of_proxies, lag)
+    if request.config.option.regenerate:
+        page.write_text(text)
+    changes = list(difflib.unified_diff(page.read_text().splitlines(), text.splitlines(), n=0))
+    assert not changes, "\n".join([f"docs/metrics.md is stale; regenerate it: {COMMAND}", *changes[2:]])
