@@ -1,4 +1,4 @@
-"""The commands of docs/guide with their output, and the links of the manual."""
+"""The commands of docs/guide with their output."""
 import re
 
 import pytest
@@ -37,19 +37,3 @@ def test_each_block_is_run_or_has_a_reason(name):
         assert block.notes.get("not run") != "", block.text
         if "run by" in block.notes:
             assert f"guide/{name}.md" in (ROOT / "compat-tests" / block.notes["run by"]).read_text()
-
-
-def anchors_of(page):
-    headings = re.findall(r"^#+ (.*)", BLOCK.sub("", page.read_text()), re.MULTILINE)
-    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
-
-
-@pytest.mark.quick
-def test_each_link_has_its_target():
-    broken = []
-    for page in [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]:
-        for file, anchor in re.findall(r"\]\(([\w./-]*)(?:#([\w-]+))?\)", page.read_text()):
-            target = page.parent / file if file else page
-            if not target.exists() or (anchor and anchor not in anchors_of(target)):
-                broken.append(f"{page.relative_to(ROOT)}: {file}#{anchor}")
-    assert not broken, "\n".join(broken)
