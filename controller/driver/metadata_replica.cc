@@ -1,6 +1,7 @@
 #include "controller/driver/metadata_replica.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "common/logging.h"
 #include "controller/image/image_records.h"
@@ -208,11 +209,14 @@ MetadataResult<void> MetadataReplica::restart(const OffsetAndEpoch& id, ByteView
 MetadataResult<void> MetadataReplica::apply_until(std::int64_t offset) {
   if (offset <= applied_end_) return {};
   std::int64_t end = applied_end_;
+  auto before = std::tuple(loader_, last_batch_);
   auto done = log_->for_each_batch(applied_end_, offset, [&](const records::BatchView& batch) {
     end = batch.next_offset();
     return replay_batch(batch);
   });
   if (done && end > applied_end_) remember(end);
+  // A read can lack a descriptor, and the next attempt begins at the same offset.
+  if (!done) std::tie(loader_, last_batch_) = std::move(before);
   return done;
 }
 

@@ -43,7 +43,7 @@ class MetadataReplica {
   // Voters in these records count at once. The other records wait for apply_until().
   MetadataResult<void> copy(ByteView records);
   MetadataResult<void> truncate(std::int64_t offset);
-  // Replaces everything by a snapshot of the leader.
+  // Replaces everything by a snapshot of the leader. A flush of the log must follow.
   MetadataResult<void> restart(const OffsetAndEpoch& id, ByteView snapshot, std::int32_t leader_id);
   MetadataResult<void> apply_until(std::int64_t offset);
 

@@ -109,7 +109,11 @@ MetadataResult<void> QuorumDriver::take_over() {
   if (auto done = replica_.apply_until(core_->epoch_start_offset()); !done) return done;
   if (auto done = check_features(*replica_.latest()); !done) return done;
   has_taken_over_ = true;
-  return listener_.on_elected();
+  auto done = listener_.on_elected();
+  // The only voter refuses changes during a shortage, but it cannot lead without its first records.
+  if (!done && done.error().kind == ErrorKind::kRefused && !shortage_.empty())
+    done.error().kind = lacks_descriptors_ ? ErrorKind::kNoDescriptor : ErrorKind::kNoSpace;
+  return done;
 }
 
 void QuorumDriver::step_down() {

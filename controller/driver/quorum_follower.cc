@@ -199,6 +199,7 @@ MetadataResult<void> QuorumFollower::take_snapshot(const Download& snapshot) {
     return done;
   quorum_logger.info("Took the leader's snapshot, which ends at offset ", snapshot.id.offset);
   quorum_.core().log_changed(replica_.end());
+  if (auto done = replica_.log().flush(); !done) return done;
   if (auto done = quorum_.use_named_voters(); !done) return done;
   return quorum_.perform(quorum_.core().committed(snapshot.id.offset));
 }

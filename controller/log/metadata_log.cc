@@ -23,6 +23,8 @@ constexpr std::int64_t kReadBytes = 4 << 20;
 // kIo ends the process, so it is only for failures of the disk.
 ErrorKind kind_of(const storage::StorageError& error) {
   using Code = storage::StorageErrorCode;
+  if (error.code == Code::kNoSpace)
+    return error.lacks_descriptors ? ErrorKind::kNoDescriptor : ErrorKind::kNoSpace;
   if (error.code == Code::kIo || error.code == Code::kDirectoryOffline) return ErrorKind::kIo;
   const bool is_damage = error.code == Code::kCorruptRecord || error.code == Code::kDamaged;
   return is_damage ? ErrorKind::kDamaged : ErrorKind::kRefused;
@@ -34,12 +36,6 @@ ErrorKind kind_of(const storage::IoError& error) {
 
 std::unexpected<MetadataError> failed(std::string_view what, const auto& error) {
   return error_of(kind_of(error), what, ": ", error);
-}
-
-// Only for writes that can be repeated after a full disk.
-MetadataError write_error(const storage::StorageError& error) {
-  if (error.code != storage::StorageErrorCode::kNoSpace) return {kind_of(error), error.to_string()};
-  return {error.lacks_descriptors ? ErrorKind::kNoDescriptor : ErrorKind::kNoSpace, error.to_string()};
 }
 
 storage::IoResult<void> copy_log_file(storage::FileSystem& files, const std::string& from,
@@ -305,7 +301,7 @@ MetadataResult<void> MetadataLog::store_election_state(const ElectionState& stat
   const std::string text = election_state_text(state, kraft_version, voters);
   const auto done =
       storage::replace_file(environment_.files, storage::join_path(directory_, kQuorumState), as_bytes(text));
-  if (!done) return error_in(kQuorumState, write_error(storage::to_storage_error(done.error())));
+  if (!done) return failed(kQuorumState, storage::to_storage_error(done.error()));
   return {};
 }
 
@@ -314,13 +310,19 @@ MetadataResult<void> MetadataLog::append(ByteView bytes, std::int32_t epoch) {
   storage::AppendOptions options;
   options.origin = storage::AppendOrigin::kRaftLeader;
   auto done = log_->append_as_leader(std::span(&batch, 1), epoch, options);
-  if (!done) return unexpected(write_error(done.error()));
+  if (!done) return error_of(kind_of(done.error()), done.error());
   return {};
 }
 
 MetadataResult<void> MetadataLog::flush() {
-  if (auto done = log_->flush(); !done)
-    return error_in("flush of the metadata log", write_error(done.error()));
+  if (restart_) {
+    if (auto moved = log_->truncate_fully_and_start_at(restart_->end_offset); !moved)
+      return failed("metadata log", moved.error());
+    while (snapshots_.front() < *restart_)
+      if (auto gone = remove_snapshot(snapshots_.front()); !gone) return gone;
+    restart_.reset();
+  }
+  if (auto done = log_->flush(); !done) return failed("flush of the metadata log", done.error());
   // Lets the next start tell damage from a torn end. The records are durable even if this fails.
   (void)log_->store_inventory();
   return {};
@@ -335,6 +337,7 @@ std::int64_t MetadataLog::start_offset() const {
 }
 
 LogEnd MetadataLog::end() const {
+  if (restart_) return {restart_->end_offset, restart_->epoch};
   LogEnd end{log_->log_end_offset(), log_->latest_epoch()};
   if (end.offset == log_->log_start_offset() && !snapshots_.empty()) end.epoch = snapshots_.back().epoch;
   end.epoch = std::max(end.epoch, 0);
@@ -357,25 +360,22 @@ MetadataResult<void> MetadataLog::copy(ByteView bytes) {
   }
   if (batches.empty()) return {};
   auto done = log_->append_as_follower(batches);
-  if (!done) return unexpected(write_error(done.error()));
+  if (!done) return error_of(kind_of(done.error()), done.error());
   return {};
 }
 
 MetadataResult<void> MetadataLog::truncate(std::int64_t offset) {
-  const std::int64_t end = log_->log_end_offset();
   const auto done = log_->truncate_to(offset);
-  if (done) return {};
-  if (log_->log_end_offset() == end) return unexpected(write_error(done.error()));
+  // A shortage after the cut leaves only the directory's sync or the inventory undone, which flush() does.
+  if (done || (done.error().code == storage::StorageErrorCode::kNoSpace && log_->log_end_offset() == offset))
+    return {};
   return failed("truncation of the metadata log", done.error());
 }
 
 MetadataResult<void> MetadataLog::restart(const SnapshotId& id, ByteView content) {
-  if (auto done = write_snapshot(id, content); !done) return done;
-  if (auto moved = log_->truncate_fully_and_start_at(id.end_offset); !moved)
-    return failed("metadata log", moved.error());
-  while (snapshots_.front() < id)
-    if (auto gone = remove_snapshot(snapshots_.front()); !gone) return gone;
-  return {};
+  auto done = write_snapshot(id, content);
+  if (done) restart_ = id;
+  return done;
 }
 
 MetadataResult<void> MetadataLog::for_each_batch(std::int64_t offset, std::int64_t end,
@@ -443,9 +443,8 @@ MetadataResult<SnapshotContent> MetadataLog::load_snapshot(const SnapshotId& id)
 
 MetadataResult<void> MetadataLog::write_snapshot(const SnapshotId& id, ByteView content) {
   // Written under a temporary name first, so that a file with the final name is always complete.
-  if (auto done = storage::write_final_file(environment_.files, path_of(id), content); !done) {
-    return error_in("snapshot", write_error(storage::to_storage_error(done.error())));
-  }
+  if (auto done = storage::write_final_file(environment_.files, path_of(id), content); !done)
+    return failed("snapshot", storage::to_storage_error(done.error()));
   if (snapshots_.empty() || snapshots_.back() < id) snapshots_.push_back(id);
   metadata_log_logger.info("Wrote the metadata snapshot ", snapshot_name(id), " (", content.size(),
                            " bytes)");

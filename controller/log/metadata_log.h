@@ -45,8 +45,9 @@ struct MetadataLoss {
 bool log_replaces_snapshot(std::int64_t log_start, std::int64_t log_end, std::int64_t older_end,
                            std::int64_t snapshot_end);
 
-// Used only on the controller's thread. After a write has failed without a shortage, the log's
-// end is unknown and nothing more may be written. The environment must outlive the log.
+// Used only on the controller's thread. A call that fails for a shortage has changed no record, and can be
+// repeated. After any other failed write, the log's end is unknown and nothing more may be written. The
+// environment must outlive the log.
 class MetadataLog {
  public:
   // Creates missing files, recovers the log from its first byte and removes partly written snapshots.
@@ -67,7 +68,7 @@ class MetadataLog {
   MetadataResult<void> store_election_state(const ElectionState& state, std::int16_t kraft_version,
                                             const VoterSet& voters);
 
-  // Appends one batch at the log's end; durable after flush(). A shortage leaves the log unchanged.
+  // Appends one batch at the log's end; durable after flush().
   MetadataResult<void> append(ByteView batch, std::int32_t epoch);
   MetadataResult<void> flush();
   bool has_space() const;
@@ -76,7 +77,8 @@ class MetadataLog {
   // Appends the leader's batches, with their offsets and epochs. Those that the log has already are skipped.
   MetadataResult<void> copy(ByteView batches);
   MetadataResult<void> truncate(std::int64_t offset);  // durable after flush()
-  // Stores the leader's snapshot, and continues the log after it.
+  // Stores the leader's snapshot, whose end becomes that of the log. The next flush() removes the old
+  // records, and must succeed before any record is read or written.
   MetadataResult<void> restart(const SnapshotId& id, ByteView content);
 
   std::int64_t start_offset() const;
@@ -128,6 +130,7 @@ class MetadataLog {
   bool is_trial_ = false;  // log_ is that copy
   std::shared_ptr<storage::Log> log_;
   std::vector<SnapshotId> snapshots_;  // ascending
+  std::optional<SnapshotId> restart_;  // between restart() and the end of the next flush()
   std::optional<MetadataLoss> loss_;
   mutable std::optional<std::pair<SnapshotId, SnapshotContent>> read_at_start_;  // until load_snapshot()
 };

@@ -176,6 +176,56 @@ TEST(QuorumSimulationTest, AnIoErrorInTheLeadersSnapshotFailsTheDirectory) {
   EXPECT_GT(in_snapshot, 0);
 }
 
+// A node that was cut off catches up, and each of its operations in turn finds the disk full. After a failed
+// sync or a half-removed segment, the node exits. Otherwise it must return without a restart.
+void fill_disk_at_each_operation(const std::function<std::int32_t(Quorum&)>& cut_off_one) {
+  int returns = 0;
+  for (std::uint64_t good = 0; !::testing::Test::HasFailure(); ++good) {
+    SCOPED_TRACE(concat("after ", good, " operations"));
+    Quorum quorum(1);
+    const std::int32_t bad = cut_off_one(quorum);
+    const std::uint64_t failing = quorum.operations(bad) + good + 1;
+    quorum.fail_disk(bad, good, ENOSPC);
+    quorum.cut_off(bad, false);
+    quorum.run(1'500);
+    if (quorum.operations(bad) < failing) break;
+    if (quorum.disk_failure(bad).empty()) {
+      EXPECT_EQ(quorum.controller(bad).trouble(), "");
+      quorum.check_agreement();
+      ++returns;
+    }
+    quorum.heal();
+    quorum.run(200);
+    quorum.check_agreement();
+  }
+  EXPECT_GT(returns, 5);
+}
+
+TEST(QuorumSimulationTest, AVoterReturnsAfterAFullDiskInTheLeadersSnapshot) {
+  fill_disk_at_each_operation([](Quorum& quorum) {
+    const std::int32_t bad = settle(quorum) % kNodes + 1;
+    quorum.cut_off(bad);
+    for (int topic = 0; topic < 40; ++topic) {
+      quorum.create_topic();
+      quorum.run(20);
+    }
+    return bad;
+  });
+}
+
+TEST(QuorumSimulationTest, AVoterReturnsAfterAFullDiskInATruncation) {
+  fill_disk_at_each_operation([](Quorum& quorum) {
+    const std::int32_t bad = settle(quorum);
+    quorum.cut_off(bad);
+    for (int topic = 0; topic < 10; ++topic) {
+      quorum.create_topic();
+      quorum.run(1);
+    }
+    quorum.run(400);
+    return bad;
+  });
+}
+
 TEST(QuorumSimulationTest, ALeaderWithAFullDiskResignsAndReturns) {
   Quorum quorum(1);
   const std::int32_t first = settle(quorum);
@@ -305,6 +355,21 @@ TEST(QuorumSimulationTest, EitherOfAPairGoesOnAloneButNotBoth) {
     quorum.run(6'000);
     EXPECT_TRUE(quorum.leaders().empty()) << "it lacks the second topic";
     check_end(quorum);
+  }
+}
+
+TEST(QuorumSimulationTest, AVoterGoesOnAloneAfterAFullDiskInItsElection) {
+  for (std::uint64_t good = 0; !HasFailure(); ++good) {
+    Quorum quorum(1, Quorum::Kind::kArbitrated, 2);
+    const std::int32_t first = settle(quorum), other = 3 - first;
+    const std::uint64_t failing = quorum.operations(other) + good + 1;
+    quorum.crash(first);
+    quorum.fail_disk(other, good, ENOSPC);
+    quorum.run(10'000);
+    if (!quorum.disk_failure(other).empty()) continue;
+    EXPECT_EQ(quorum.controller(other).trouble(), "") << good;
+    EXPECT_EQ(quorum.leaders(), std::vector{other}) << good;
+    if (quorum.operations(other) < failing) break;
   }
 }
 

@@ -81,6 +81,7 @@ class Quorum : Arbiter {
     at(id).files->fail_at(at(id).files->operations() + good + 1, error);
     at(id).has_bad_disk = true;
   }
+  std::uint64_t operations(std::int32_t id) { return at(id).files->operations(); }
   const std::string& disk_failure(std::int32_t id) { return at(id).disk_failure; }
   void cut_off(std::int32_t id, bool is_cut_off = true) { at(id).is_cut_off = is_cut_off; }
   void crash(std::int32_t id) {
