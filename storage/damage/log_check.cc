@@ -88,7 +88,7 @@ StorageResult<CheckedPart> check_records(Log& log, std::int64_t offset, std::int
     if (!segment.offsets_sum()) log.parts().inventory.note_news();
     findings = check_offsets(segment, whole, *findings);
   }
-  if (!findings && findings.error().is_too_many_files())
+  if (!findings && (findings.error().is_no_space() || findings.error().is_too_many_files()))
     return log.parts().folder.io_failure(findings.error());
   if (!findings) {
     // An unreadable segment counts as damage of this log. The log directory stays online.

@@ -130,7 +130,8 @@ StorageResult<void> LogPatch::begin_segment(std::size_t index) {
   rewrite.unknown = unknown_;
   rewrite.aborted = source.aborted().value_or(std::vector<AbortedEntry>());
   const auto file = source.file();
-  if (!file && file.error().is_too_many_files()) return std::unexpected(to_storage_error(file.error()));
+  if (!file && (file.error().is_no_space() || file.error().is_too_many_files()))
+    return std::unexpected(to_storage_error(file.error()));
   if (file) {
     rewrite.file = *file;
     // Bytes that were inserted while the broker ran have pushed intact batches beyond the known size.

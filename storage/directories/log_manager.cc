@@ -562,6 +562,12 @@ StorageResult<void> LogManager::remove(const TopicPartition& partition) {
   log->abandon();
   checkpoints_.forget_cleaner_offset(*directory, partition);
   if (done) deletions_.add_directory(path, clock_.monotonic_ms() + log->config()->file_delete_delay_ms);
+  // Under its name, the folder would keep a new log of the partition from being created or loaded.
+  if (!done && done.error().code == StorageErrorCode::kNoSpace) {
+    const LogOpenOptions options{.recovery_point = log->parts().flusher.recovery_start(),
+                                 .log_start_offset = log->log_start_offset()};
+    table_.add_unloaded(partition, {directory, options, log->config(), /*is_stray=*/true}, /*replaces=*/true);
+  }
   return done;
 }
 
@@ -669,10 +675,10 @@ void LogManager::drop_future(const TopicPartition& partition) {
   const auto copy = table_.take(partition, Role::kFuture);
   if (!copy) return;
   const std::string path = join_path(copy->directory->path(), free_name(partition.to_string(), "-delete"));
-  const auto done = copy->log->rename_directory(path);
+  (void)copy->log->rename_directory(path);  // Its old name is unique, too.
   copy->directory->has_unsynced_removals = true;
   copy->log->abandon();
-  if (done) deletions_.add_directory(path, clock_.monotonic_ms());
+  if (copy->directory->is_online()) deletions_.add_directory(copy->log->directory(), clock_.monotonic_ms());
 }
 
 // After the logs are loaded. A copy without its original takes over if the controller knows it: the last stop

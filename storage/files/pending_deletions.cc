@@ -47,7 +47,8 @@ std::size_t PendingDeletions::run(FileSystem& files, std::int64_t now_ms) {
     if (done) ++removed;
     if (done || done.error().is_not_found()) continue;
     // NFS keeps a removed file under another name until it is closed.
-    const bool may_pass = done.error().may_be_in_use() || done.error().code == ENOTEMPTY;
+    const bool may_pass = done.error().may_be_in_use() || done.error().code == ENOTEMPTY ||
+                          done.error().is_no_space() || done.error().is_too_many_files();
     if (may_pass && item.pause_ms < kMaxDeletionPauseMs) {
       const MutexLock lock(mutex_);
       items_.push_back({item.path, now_ms + item.pause_ms, item.is_directory, 2 * item.pause_ms});

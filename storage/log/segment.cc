@@ -108,7 +108,7 @@ IoResult<void> Segment::note_batch(std::int64_t position, std::int64_t size, std
     auto loaded = offsets_.load();
     if (loaded) loaded = append_time_entry();
     // The batch is already written, so this must not fail. The index is sparse: a later batch gets the entry.
-    if (!loaded && loaded.error().is_too_many_files()) {
+    if (!loaded && (loaded.error().is_no_space() || loaded.error().is_too_many_files())) {
       bytes_since_entry_ += size;
       return {};
     }

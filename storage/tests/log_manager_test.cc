@@ -293,6 +293,32 @@ TEST_F(Manager, RemovedPartitionIsRenamedThenUnlinked) {
     }
 }
 
+TEST_F(Manager, APartitionReturnsAfterARemovalThatMetAShortage) {
+  ASSERT_TRUE(start());
+  ASSERT_TRUE(append(*logs->get_or_create(kA, {}, log_config, logs->log_dirs().online_ids()[0]).value(),
+                     make_batch({})));
+  files.fail_at(files.operations() + 1, EMFILE);
+  ASSERT_EQ(logs->remove(kA).error().code, StorageErrorCode::kNoSpace);
+  const auto again = logs->get_or_create(kA, {}, log_config, logs->log_dirs().online_ids()[1]);
+  ASSERT_TRUE(again);
+  EXPECT_EQ((*again)->log_end_offset(), 0);
+  logs->shutdown(1);
+  EXPECT_TRUE(start()) << "two folders of the partition end a start";
+}
+
+TEST_F(Manager, TheCopyOfACanceledMoveGoesDespiteShortages) {
+  ASSERT_TRUE(start());
+  ASSERT_TRUE(logs->get_or_create(kA, {}, log_config, logs->log_dirs().online_ids()[0]));
+  ASSERT_TRUE(logs->begin_move(kA, "/d2"));
+  files.fail_at(files.operations() + 1, EMFILE);
+  logs->cancel_move(kA);
+  files.fail_at(files.operations() + 1, EMFILE);
+  logs->delete_pending_files();
+  clock.advance_ms(1000);
+  logs->delete_pending_files();
+  EXPECT_EQ(std::ranges::count(entries("/d2"), true, &DirectoryEntry::is_directory), 0);
+}
+
 TEST_F(Manager, LeftoverDeletionsGoAfterTheStart) {
   ASSERT_TRUE(start());
   logs->shutdown(1);

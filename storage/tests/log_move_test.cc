@@ -548,7 +548,7 @@ TEST_F(LogMove, OfAFolderAndAnOperatorsCopyNeitherIsChosen) {
           files.put("/d2" + path.substr(3), *files.content(path));
           ASSERT_TRUE(files.set_modified_ms("/d2" + path.substr(3), copied_ms));
         }
-        LogManager refusing(files, clock, *random, {.directories = {"/d1", "/d2"}});
+        LogManager refusing(files, clock, *random, {.directories = {"/d1", "/d2"}, .metadata_directory = {}});
         ASSERT_TRUE(refusing.open_directories("cluster", 1));
         EXPECT_FALSE(refusing.load(plan)) << is_successor << is_copy_named << copied_ms;
       }
