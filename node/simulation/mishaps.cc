@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
 
+#include "common/contains.h"
+#include "common/strings/text.h"
 #include "node/simulation/clients/leak.h"
 #include "node/simulation/damage.h"
 #include "node/simulation/join_trap.h"
@@ -22,8 +25,12 @@ Mishaps::Mishaps(const Plan& plan, Hosts& hosts, Disk& store, History& history)
     : plan_(plan), hosts_(hosts), store_(store), history_(history) {}
 
 std::vector<Mishaps::Kind> Mishaps::possible_kinds() const {
+  constexpr int kFavor = 50;
+  const char* const variable = std::getenv("FAVORED_FAULTS");
+  const std::string_view favored = variable == nullptr ? "" : variable;
   std::vector<Kind> kinds;
-  const auto add = [&kinds](int weight, Kind kind) {
+  const auto add = [&](int weight, Kind kind) {
+    if (weight > 0 && contains(split(favored, ','), kind.name)) weight += kFavor;
     kinds.insert(kinds.end(), static_cast<std::size_t>(weight), kind);
   };
   const int redundant = plan_.is_redundant, synced = plan_.is_synced();
@@ -49,6 +56,7 @@ std::vector<Mishaps::Kind> Mishaps::possible_kinds() const {
   add(1, {"slow_writes", &Mishaps::slow_writes, Reach::kCluster});
   add(2, {"hung_disk", &Mishaps::hung_disk, Reach::kNode});
   add(5, {"full_disk", &Mishaps::full_disk, Reach::kNode});
+  add(4, {"scarce_space", &Mishaps::scarce_space, Reach::kNode});
   add(plan_.disks * plan_.disks, {"failed_disk", &Mishaps::failed_disk, Reach::kNode});
   add(2, {"failed_write", &Mishaps::failed_write, Reach::kNode});
   add(plan_.is_tiered, {"absent_store", &Mishaps::absent_store, Reach::kDelay});
@@ -362,6 +370,7 @@ Mishaps::Ending Mishaps::leaked_connections(Host& host) {
 Mishaps::Ending Mishaps::no_descriptors(Host& host) {
   if (!host.trouble().empty()) return freeze(host);  // A start would end.
   ++host.process().shortages;
+  host.process().short_one_in = dice_.pick({1, 1, 4, 20});
   // A change of a log's files that cannot be finished takes the directory offline.
   for (const char* text : {"opening for a sync", "Too many open files: Input/output error"})
     host.excuse(text);
@@ -417,6 +426,17 @@ Mishaps::Ending Mishaps::full_disk(Host& host) {
   host.excuse("No space left");
   host.excuse("__cluster_metadata-0/trial needs");  // free space for the copy of a damaged metadata log
   return [&disk] { disk.files->set_capacity(INT64_MAX); };
+}
+
+// Another program fills and frees the disk. A full disk stops work at its first step, and this one at any.
+Mishaps::Ending Mishaps::scarce_space(Host& host) {
+  Disk& disk = dice_.element(host.disks());
+  disk.full_one_in = dice_.pick({5, 20, 80});
+  host.excuse("No space left");
+  return [this, &disk, &host] {
+    disk.full_one_in = 0;
+    if (host.has_offline_directory()) shut_down(host)();
+  };
 }
 
 // The data is still there when the disk works again.

@@ -97,6 +97,7 @@ class Mishaps {
   Ending slow_writes(Host& host);
   Ending hung_disk(Host& host);
   Ending full_disk(Host& host);
+  Ending scarce_space(Host& host);
   Ending failed_disk(Host& host);
   Ending failed_write(Host& host);
   Ending absent_store(Host&);

@@ -31,6 +31,8 @@ auto use_disk(Disk& disk, Access access, Operation operation) -> decltype(operat
   if (disk.failures > 0) return std::unexpected(storage::IoError{EIO, "using " + disk.path});
   if (access != Access::kRead && disk.changes_until_error > 0 && --disk.changes_until_error == 0)
     return std::unexpected(storage::IoError{disk.error, "using " + disk.path});
+  if (access == Access::kChange && disk.full_one_in > 0 && turns.dice().one_in(disk.full_one_in))
+    return std::unexpected(storage::IoError{ENOSPC, "using " + disk.path});
   auto result = operation();
   if (access == Access::kSync) turns.sleep(turns.dice().up_to(disk.sync_time / 2));
   return result;
@@ -94,7 +96,8 @@ class Mounts final : public storage::FileSystem {
   template <class Method, class... More>
   auto pass_with_descriptor(Access access, Method method, Path path, const More&... more)
       -> decltype(pass(access, method, path, more...)) {
-    if (scheduler().process().shortages > 0)
+    if (const Process& process = scheduler().process();
+        process.shortages > 0 && scheduler().dice().one_in(process.short_one_in))
       return std::unexpected(
           storage::IoError{EMFILE, (access == Access::kSync ? "opening for a sync " : "opening ") + path});
     return pass(access, method, path, more...);

@@ -27,6 +27,7 @@ struct Disk {
   // If above 0, a single change fails with `error` after so many more.
   int changes_until_error = 0;
   int error = 0;
+  int full_one_in = 0;  // If above 0, one in so many changes fails with ENOSPC.
 };
 
 // The disks must outlive the result. The first one also holds the paths outside of all mounts.

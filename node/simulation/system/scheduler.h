@@ -35,6 +35,7 @@ struct Process {
   std::map<int, std::shared_ptr<Descriptor>> descriptors;  // without files
   std::size_t most_descriptors = SIZE_MAX;
   int shortages = 0;          // While this is above 0, no descriptor is left, also for files.
+  int short_one_in = 1;       // Meanwhile, only one in so many files cannot be opened.
   std::vector<Thread*> held;  // They could run if the process were not frozen.
 };
 
