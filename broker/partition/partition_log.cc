@@ -64,11 +64,15 @@ class OpenTransactions {
     }
   }
   // Ends the transactions that are complete according to the partition's transaction index.
-  void end_closed(const storage::Log& log, coordinators::CoordinatorLogReader& reader) const {
+  Result<void, ErrorCode> end_closed(const storage::Log& log,
+                                     coordinators::CoordinatorLogReader& reader) const {
     std::vector<storage::AbortedEntry> aborted;
-    for (const auto& segment : log.cleaning_view().segments)
-      if (const auto entries = segment->aborted())
-        aborted.insert(aborted.end(), entries->begin(), entries->end());
+    for (const auto& segment : log.cleaning_view().segments) {
+      const auto entries = segment->aborted();
+      // Without the index, an aborted transaction would count as committed.
+      if (!entries) return unexpected(ErrorCode::kCoordinatorLoadInProgress);
+      aborted.insert(aborted.end(), entries->begin(), entries->end());
+    }
     for (const auto& [producer_id, offset] : first_offsets_) {
       const auto producer = log.find_producer(producer_id);
       const std::int64_t open_from = producer ? producer->transaction_first_offset : -1;
@@ -79,6 +83,7 @@ class OpenTransactions {
       });
       reader.on_end_transaction(producer_id, !was_aborted);
     }
+    return {};
   }
 
  private:
@@ -197,8 +202,7 @@ Result<void, ErrorCode> PartitionLog::read(std::int32_t partition,
     transactions.see(**batch);
     replay_batch((*found)->name(), **batch, reader);
   }
-  if (has_lost) transactions.end_closed(log, reader);
-  return {};
+  return has_lost ? transactions.end_closed(log, reader) : Result<void, ErrorCode>();
 }
 
 std::int64_t PartitionLog::max_batch_bytes(std::int32_t partition) const {

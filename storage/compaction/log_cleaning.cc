@@ -224,8 +224,8 @@ StorageResult<void> LogCleaning::exchange() {
     for (const SegmentPtr& segment : output.segments()) segment->order().distrust_first(segment->size());
   const auto replaced = replace_segments(log_, plan_.view, group, output.segments());
   if (!replaced) {
-    // The replacement may be incomplete. Recovery handles its files, so they must not be deleted here.
-    output.release();
+    // A replacement that has begun takes the log offline. Recovery needs its files.
+    if (log_.is_offline()) output.release();
     return std::unexpected(replaced.error());
   }
   if (*replaced) {

@@ -349,8 +349,8 @@ StorageResult<bool> LogPatch::replace_source() {
       !done)
     return std::unexpected(done.error());
   const auto replaced = replace_segments(log_, *view_, {&rewrite.source, 1}, rewrite.output.segments());
-  // After an error, the next start completes or undoes the replacement.
-  if (!replaced || *replaced) rewrite.output.release();
+  // If the log has gone offline, the next start completes or undoes the replacement.
+  if (replaced.value_or(log_.is_offline())) rewrite.output.release();
   return replaced;
 }
 

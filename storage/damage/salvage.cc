@@ -51,8 +51,8 @@ class Salvager {
     if (auto done = rewrite(); !done) return std::unexpected(done.error());
     file_.reset();  // a shared folder may not rename it while it is open
     const auto replaced = replace_segments(log_, view_, {&plan_.segment, 1}, output_.segments());
-    // After an error, the next start completes or undoes the replacement.
-    if (!replaced || *replaced) output_.release();
+    // If the log has gone offline, the next start completes or undoes the replacement.
+    if (replaced.value_or(log_.is_offline())) output_.release();
     return replaced;
   }
 

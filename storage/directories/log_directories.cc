@@ -175,8 +175,10 @@ bool LogDirectories::takes_new_partitions() const {
 void LogDirectories::sync_removals() {
   for (const auto& directory : directories_) {
     if (!directory->has_unsynced_removals.exchange(false) || !directory->is_online()) continue;
-    if (const auto done = files_.sync_directory(directory->path()); !done)
+    if (const auto done = files_.sync_directory(directory->path()); !done) {
+      directory->has_unsynced_removals = true;
       failed(*directory, std::unexpected(to_storage_error(done.error())));
+    }
   }
 }
 

@@ -21,6 +21,8 @@
 namespace barnabas::storage {
 namespace {
 
+using Fate = LogTable::Fate;
+
 const Logger manager_logger("storage.LogManager");
 constexpr std::size_t kMaxNameBytes = 255;
 
@@ -365,12 +367,19 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
     const MutexLock creation(creation_);
     const auto done = set_aside(*directory, partition, log->get());
     if (done) return;
-    manager_logger.error("Cannot put ", name, " aside: ", done.error().to_string());
+    manager_logger.error("Cannot rename the unused folder ", name, ": ", done.error().to_string());
   }
   if (!log || is_stray) {
     const bool is_named = !is_stray && plan.directory_of && plan.directory_of(partition) == directory->id();
     if (!is_future && !is_outdated)
-      table_.add_unloaded(partition, {directory, options, config, is_stray}, /*replaces=*/is_named);
+      table_.add_unloaded(partition, {directory, options, config, is_stray ? Fate::kSetAside : Fate::kLoad},
+                          /*replaces=*/is_named);
+    const auto is_original = [&](const Loading::Job& other) {
+      return other.partition == partition && !other.is_future();
+    };
+    // After a stop between the two renames of a move, an empty log would take the place of this only copy.
+    if (is_future && is_named && std::ranges::none_of(loading.jobs, is_original))
+      log_dirs_.set_offline(directory->path(), concat("cannot load ", name, ": ", log.error()));
     // The next stop must not mark unverified logs as clean.
     const MutexLock lock(loading.mutex);
     if (!directory->was_clean) directory->loaded = false;
@@ -392,9 +401,11 @@ StorageResult<std::shared_ptr<Log>> LogManager::load_again(const TopicPartition&
                                                            const Uuid& topic_id,
                                                            std::shared_ptr<const LogConfig> config) {
   const LogTable::Unloaded found = table_.entry_of(partition).unloaded.value();
-  if (found.is_stray) {
+  if (found.fate != Fate::kLoad) {
     if (!found.directory->is_online()) return nullptr;  // The next start finds it again.
-    if (auto done = set_aside_unloaded(partition, found); !done) return std::unexpected(done.error());
+    const auto done =
+        found.fate == Fate::kDelete ? remove_unloaded(partition) : set_aside_unloaded(partition, found);
+    if (!done) return std::unexpected(done.error());
     return nullptr;
   }
   auto log =
@@ -415,14 +426,18 @@ StorageResult<std::shared_ptr<Log>> LogManager::load_again(const TopicPartition&
   return log;
 }
 
-void LogManager::set_aside_unloaded_strays() {
+void LogManager::clear_unloaded() {
   for (const auto& directory : log_dirs_.all())
     for (const auto& [partition, options] : table_.unloaded_in(*directory)) {
       const MutexLock creation(creation_);
       const auto found = table_.entry_of(partition).unloaded;
-      if (!found || !found->is_stray || !directory->is_online() || directory->is_full) continue;
-      if (const auto done = set_aside_unloaded(partition, *found); !done)
-        manager_logger.error("Cannot put ", partition, " aside: ", done.error().to_string());
+      if (!found || !directory->is_online()) continue;
+      StorageResult<void> done;
+      if (found->fate == Fate::kDelete) done = remove_unloaded(partition);
+      if (found->fate == Fate::kSetAside && !directory->is_full) done = set_aside_unloaded(partition, *found);
+      if (!done)
+        manager_logger.error("Cannot rename the unused folder of ", partition, ": ",
+                             done.error().to_string());
     }
 }
 
@@ -487,7 +502,7 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
   const MutexLock creation(creation_);
   if (auto log = find(partition)) return log;
   if (const auto unloaded = table_.entry_of(partition).unloaded) {
-    if (is_new && !unloaded->directory->is_online()) table_.mark_stray(partition);
+    if (is_new && !unloaded->directory->is_online()) table_.set_fate(partition, Fate::kSetAside);
     auto log = load_again(partition, topic_id, config);
     if (!log || *log) return log;
   }
@@ -566,19 +581,20 @@ StorageResult<void> LogManager::remove(const TopicPartition& partition) {
   if (!done && done.error().code == StorageErrorCode::kNoSpace) {
     const LogOpenOptions options{.recovery_point = log->parts().flusher.recovery_start(),
                                  .log_start_offset = log->log_start_offset()};
-    table_.add_unloaded(partition, {directory, options, log->config(), /*is_stray=*/true}, /*replaces=*/true);
+    table_.add_unloaded(partition, {directory, options, log->config(), Fate::kDelete}, /*replaces=*/true);
   }
   return done;
 }
 
 StorageResult<void> LogManager::remove_unloaded(const TopicPartition& partition) {
   const auto found = table_.entry_of(partition).unloaded;
-  if (!found || found->is_stray) return fail(StorageErrorCode::kNotFound, partition.to_string());
+  if (!found || found->fate == Fate::kSetAside)
+    return fail(StorageErrorCode::kNotFound, partition.to_string());
   LogDirectory* directory = found->directory;
   const std::string path = join_path(directory->path(), free_name(partition.to_string(), "-delete"));
   const auto done = files_.rename(join_path(directory->path(), partition.to_string()), path);
-  if (!done) {
-    table_.mark_stray(partition);
+  if (!done && !done.error().is_not_found()) {
+    table_.set_fate(partition, Fate::kDelete);
     return std::unexpected(to_storage_error(done.error()));
   }
   table_.erase_unloaded(partition);
@@ -657,13 +673,14 @@ StorageResult<void> LogManager::finish_move(const TopicPartition& partition) {
   const std::string directory = join_path(to.directory->path(), partition.to_string());
   // After a crash, the moved log must have its log start offset.
   checkpoints_.store_recovery_points_of(*to.directory);
-  if (auto done = continue_in(*from.log, *to.log, directory, retired, to.directory->journal.get()); !done)
-    return done;
+  auto done = continue_in(*from.log, *to.log, directory, retired, to.directory->journal.get());
+  // After the exchange, the copy is the log, whatever has failed since.
+  if (from.log->directory() != directory) return done;
   from.log->parts().folder.set_moving(false);
   deletions_.add_directory(retired, clock_.monotonic_ms() + from.log->config()->file_delete_delay_ms);
   table_.complete_move(partition);
   checkpoints_.move_cleaner_offset(partition, *from.directory, *to.directory);
-  return {};
+  return done;
 }
 
 void LogManager::cancel_move(const TopicPartition& partition) {
@@ -675,7 +692,7 @@ void LogManager::drop_future(const TopicPartition& partition) {
   const auto copy = table_.take(partition, Role::kFuture);
   if (!copy) return;
   const std::string path = join_path(copy->directory->path(), free_name(partition.to_string(), "-delete"));
-  (void)copy->log->rename_directory(path);  // Its old name is unique, too.
+  (void)copy->log->rename_directory(path);  // Otherwise the deletion does that first.
   copy->directory->has_unsynced_removals = true;
   copy->log->abandon();
   if (copy->directory->is_online()) deletions_.add_directory(copy->log->directory(), clock_.monotonic_ms());
@@ -701,7 +718,9 @@ void LogManager::take_up_moves(const LoadPlan& plan) {
     if (!plan.directory_of || plan.directory_of(partition) != copy.directory->id()) continue;
     const auto done = copy.log->rename_directory(join_path(copy.directory->path(), partition.to_string()));
     if (!done) {
-      manager_logger.error("Cannot complete the move of ", partition, ": ", done.error().to_string());
+      // Otherwise an empty log would take the place of the only copy.
+      log_dirs_.set_offline(copy.directory->path(),
+                            concat("cannot complete the move of ", partition, ": ", done.error()));
       continue;
     }
     manager_logger.info("Completed the move of ", partition, " to ", copy.directory->path());
@@ -717,7 +736,7 @@ StorageResult<void> LogManager::flush_for_journal(const LogDirectory& directory,
                                                   const TopicPartition& partition) const {
   if (!loaded_) return fail(StorageErrorCode::kNotFound, "the logs are not loaded yet");
   const LogTable::Entry entry = table_.entry_of(partition);
-  if (entry.unloaded && entry.unloaded->directory == &directory)
+  if (entry.unloaded && entry.unloaded->directory == &directory && entry.unloaded->fate != Fate::kDelete)
     return fail(StorageErrorCode::kNotFound, concat(partition, " is not loaded"));
   Log* log = entry.current ? entry.current->log.get() : nullptr;
   // A log that was deleted or moved needs its entries no longer.
@@ -747,7 +766,7 @@ void LogManager::checkpoint_journals(bool only_large) {
 }
 
 void LogManager::checkpoint_recovery_points() {
-  set_aside_unloaded_strays();
+  clear_unloaded();
   checkpoint_journals(false);
   if (!config_.uses_journal) checkpoints_.flush_all();
   checkpoints_.store_recovery_points();

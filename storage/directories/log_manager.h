@@ -45,17 +45,17 @@ struct LoadPlan {
   std::shared_ptr<const LogConfig> default_config;
   // Returns the configuration of a topic. If empty, the default applies to all topics. Called on loading
   // threads.
-  std::function<std::shared_ptr<const LogConfig>(const std::string& topic)> config_of;
+  std::function<std::shared_ptr<const LogConfig>(const std::string& topic)> config_of = {};
   // Returns true for a replica that the metadata does not contain; its directory is renamed to -stray. May be
   // empty. Called on loading threads.
-  std::function<bool(const TopicPartition&, const Uuid& topic_id)> is_stray;
+  std::function<bool(const TopicPartition&, const Uuid& topic_id)> is_stray = {};
   // Returns the id that the metadata has for a topic, or zero. May be empty.
-  std::function<Uuid(const std::string& topic)> topic_id_of;
+  std::function<Uuid(const std::string& topic)> topic_id_of = {};
   // Returns the id of the directory that holds the replica according to the metadata. May be empty.
-  std::function<Uuid(const TopicPartition&)> directory_of;
+  std::function<Uuid(const TopicPartition&)> directory_of = {};
   // Returns true if the partition is here, and no other replica or object store has its records. May be
   // empty.
-  std::function<bool(const TopicPartition&)> is_only_copy;
+  std::function<bool(const TopicPartition&)> is_only_copy = {};
 };
 
 struct LoadReport {
@@ -191,14 +191,14 @@ class LogManager {
   // For a new folder whose log could not be opened.
   void give_up_folder(const LogDirectory& directory, const TopicPartition& partition,
                       const std::string& folder) REQUIRES(creation_);
-  void set_aside_unloaded_strays();
+  void clear_unloaded();
   StorageResult<void> set_aside_unloaded(const TopicPartition& partition, const LogTable::Unloaded& stray)
       REQUIRES(creation_);
   // `log` is null if the partition's folder is not loaded.
   StorageResult<void> set_aside(LogDirectory& directory, const TopicPartition& partition, Log* log)
       REQUIRES(creation_);
-  // Retries to load an unloaded partition. Returns null if its directory is a stray, such as that of a
-  // deleted topic of the same name; the directory is renamed to -stray then.
+  // Retries to load an unloaded partition. Returns null if its folder is not to be loaded, such as that of a
+  // deleted topic of the same name; the folder is renamed then.
   StorageResult<std::shared_ptr<Log>> load_again(const TopicPartition& partition, const Uuid& topic_id,
                                                  std::shared_ptr<const LogConfig> config) REQUIRES(creation_);
   StorageResult<void> remove_unloaded(const TopicPartition& partition) REQUIRES(creation_);

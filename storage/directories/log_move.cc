@@ -109,12 +109,13 @@ StorageResult<void> exchange_directories(Log& log, Log& copy, const std::string&
           rename_partition_folder(files, log.parts().segments.copy(), before, retired, FolderFate::kNeeded);
       !done)
     return log.parts().folder.io_failure(done.error());
+  // The log must take no record until it durably has a name again that a start does not delete.
   if (auto done = files.sync_directory(parent_path(before)); !done)
-    return log.parts().folder.sync_failure(done.error());
+    return log.parts().folder.fatal_failure(done.error());
   if (auto done = copy.rename_directory(directory); !done) {
-    if (auto back = files.rename(retired, before); !back)
-      return log.parts().folder.fatal_failure(back.error());
-    return done;
+    auto back = files.rename(retired, before);
+    if (back) back = files.sync_directory(parent_path(before));
+    return back ? done : log.parts().folder.fatal_failure(back.error());
   }
   log.environment().deletions.directory_renamed(before, retired);
   return {};
@@ -216,8 +217,9 @@ StorageResult<void> continue_in(Log& log, Log& copy, const std::string& director
   log.parts().folder.note_rename();
   // Offsets at the end whose records were compacted away: the name of a new segment preserves them.
   if (copied_end >= log.log_end_offset() || log.parts().segments.for_writer().empty()) return {};
-  if (auto done = roll_to(log, log.log_end_offset()); !done) return done;
-  return log.parts().flusher.sync_gap();
+  auto done = roll_to(log, log.log_end_offset());
+  if (done) done = log.parts().flusher.sync_gap();
+  return done || log.is_offline() ? done : log.parts().folder.fatal_failure({EIO, done.error().message});
 }
 
 }  // namespace barnabas::storage

@@ -100,12 +100,12 @@ void LogTable::complete_move(const TopicPartition& partition) {
 void LogTable::add_unloaded(const TopicPartition& partition, const Unloaded& unloaded, bool replaces) {
   const ExclusiveLock lock(mutex_);
   Unloaded& kept = unloaded_.try_emplace(partition, unloaded).first->second;
-  if (replaces || (kept.is_stray && !unloaded.is_stray)) kept = unloaded;
+  if (replaces || (kept.fate != Fate::kLoad && unloaded.fate == Fate::kLoad)) kept = unloaded;
 }
 
-void LogTable::mark_stray(const TopicPartition& unloaded) {
+void LogTable::set_fate(const TopicPartition& unloaded, Fate fate) {
   const ExclusiveLock lock(mutex_);
-  unloaded_.at(unloaded).is_stray = true;
+  unloaded_.at(unloaded).fate = fate;
 }
 
 void LogTable::erase_unloaded(const TopicPartition& partition) {

@@ -21,6 +21,11 @@ class LogTable {
     std::shared_ptr<Log> log;
     LogDirectory* directory;
   };
+  enum class Fate : std::uint8_t {
+    kLoad,
+    kSetAside,  // The metadata does not contain the replica, so its folder gets the suffix -stray.
+    kDelete,    // The replica was removed, but its folder could not be renamed.
+  };
   // Partitions whose directories exist but could not be loaded, with their entries in the checkpoints. Later
   // checkpoints must keep these entries: without them the next recovery would start at 0 and take the gap of
   // an old compaction for lost records.
@@ -28,7 +33,7 @@ class LogTable {
     LogDirectory* directory;
     LogOpenOptions options;
     std::shared_ptr<const LogConfig> config;
-    bool is_stray;  // The metadata does not contain the replica, so it waits to be put aside.
+    Fate fate;
   };
   // All that the table has about a partition at one moment.
   struct Entry {
@@ -53,9 +58,9 @@ class LogTable {
   std::optional<Placed> take(const TopicPartition& partition, Role role);
   // The log takes the directory of its future replica. Without a log, that replica becomes the log.
   void complete_move(const TopicPartition& partition);
-  // Only one folder of a partition is kept: the first that is no stray, unless a later one `replaces` it.
+  // Only one folder of a partition is kept: the first one to load, unless a later one `replaces` it.
   void add_unloaded(const TopicPartition& partition, const Unloaded& unloaded, bool replaces);
-  void mark_stray(const TopicPartition& unloaded);
+  void set_fate(const TopicPartition& unloaded, Fate fate);
   void erase_unloaded(const TopicPartition& partition);
   void replace_unloaded(const Placed& placed);
 

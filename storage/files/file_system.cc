@@ -54,20 +54,23 @@ namespace {
 
 enum class Care : std::uint8_t { kWhole, kDurable, kFinal };
 
+IoResult<void> write_temporary(FileSystem& files, const std::string& path, ByteView content, Care care) {
+  if (care == Care::kFinal)  // a file left by a crash may be read-only, so it cannot be overwritten
+    if (auto done = files.remove_file(path); !done && !done.error().is_not_found()) return done;
+  auto file = files.open(path, OpenMode::kTruncate);
+  if (!file) return std::unexpected(file.error());
+  if (auto done = (*file)->write_at(0, content); !done) return done;
+  if (care == Care::kFinal)
+    if (auto done = files.make_read_only(path); !done) return done;
+  return care == Care::kWhole ? IoResult<void>() : (*file)->sync();
+}
+
 IoResult<void> write_and_rename(FileSystem& files, const std::string& path, ByteView content, Care care) {
   const std::string temporary = path + ".tmp";
-  if (care == Care::kFinal)  // a file left by a crash may be read-only, so it cannot be overwritten
-    if (auto done = files.remove_file(temporary); !done && !done.error().is_not_found()) return done;
-  {
-    auto file = files.open(temporary, OpenMode::kTruncate);
-    if (!file) return std::unexpected(file.error());
-    if (auto done = (*file)->write_at(0, content); !done) return done;
-    if (care == Care::kFinal)
-      if (auto done = files.make_read_only(temporary); !done) return done;
-    if (care != Care::kWhole)
-      if (auto done = (*file)->sync(); !done) return done;
-  }
-  return files.rename(temporary, path);
+  auto done = write_temporary(files, temporary, content, care);
+  if (done) done = files.rename(temporary, path);
+  if (!done) (void)files.remove_file(temporary);  // It may hold the last free space of the disk.
+  return done;
 }
 
 }  // namespace

@@ -7,8 +7,19 @@
 
 namespace barnabas::storage {
 namespace {
+
 const Logger deletions_logger("storage.PendingDeletions");
 constexpr std::int64_t kMaxDeletionPauseMs = 600'000;
+
+// A start continues the move of a folder whose name ends with -future, so no part of one may stay.
+IoResult<void> remove_folder(FileSystem& files, const std::string& path) {
+  constexpr std::string_view kEnding = "-future";
+  if (!path.ends_with(kEnding)) return remove_tree(files, path);
+  const std::string renamed = path.substr(0, path.size() - kEnding.size()) + "-delete";
+  if (auto done = files.rename(path, renamed); !done && !done.error().is_not_found()) return done;
+  return remove_tree(files, renamed);
+}
+
 }  // namespace
 
 void PendingDeletions::add(std::string path, std::int64_t due_ms, bool is_directory) {
@@ -43,7 +54,7 @@ std::size_t PendingDeletions::run(FileSystem& files, std::int64_t now_ms) {
   }
   std::size_t removed = 0;
   for (const Item& item : due) {
-    const auto done = item.is_directory ? remove_tree(files, item.path) : files.remove_file(item.path);
+    const auto done = item.is_directory ? remove_folder(files, item.path) : files.remove_file(item.path);
     if (done) ++removed;
     if (done || done.error().is_not_found()) continue;
     // NFS keeps a removed file under another name until it is closed.

@@ -49,8 +49,9 @@ StorageResult<void> truncate_segments(Log& log, std::int64_t offset)
   }
   if (cut->damage) log.suspect(*cut->damage);
   // After a power loss, the removed records must not return beside those that follow.
-  if (auto done = parts.folder.sync_metadata_locked(); !done) return done;
+  const auto names = parts.folder.sync_metadata_locked();  // After a shortage, the next flush repeats this.
   if (auto done = active.files().sync_log(); !done) return parts.folder.sync_failure(done.error());
+  if (!names) return names;
   // The offset lies in a gap, or was inside a batch. The name of a new segment preserves it.
   if (records_end >= offset) return {};
   if (auto done = roll_to(log, offset); !done) return done;

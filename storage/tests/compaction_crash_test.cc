@@ -212,7 +212,7 @@ INSTANTIATE_TEST_SUITE_P(Losses, CompactionCrash,
 // One operation fails and the machine continues: consumers see valid data, before and after a restart.
 TEST(CompactionFailure, FullDiskOrIoErrorAtEveryOperationLosesNothing) {
   set_log_level(LogLevel::kOff);
-  for (const int code : {ENOSPC, EIO}) {
+  for (const int code : {ENOSPC, EMFILE, EIO}) {
     std::uint64_t first = 0, last = 0;
     {
       CleanedMachine machine(1);
@@ -227,7 +227,13 @@ TEST(CompactionFailure, FullDiskOrIoErrorAtEveryOperationLosesNothing) {
       auto log = filled(machine);
       const Before before = state_of(*log);
       machine.files.fail_at(at, code);
-      clean_twice(machine, *log);
+      (void)compact(*log, {.now_ms = kCrashTime});
+      // Beside such a file, a start would take a later swap for incomplete, and delete its result.
+      for (const std::string& path : machine.files.paths())
+        EXPECT_TRUE(log->is_offline() || !path.ends_with(".log.cleaned")) << path;
+      machine.harness.deletions.run(machine.files, machine.harness.clock.monotonic_ms());
+      (void)compact(*log, {.now_ms = kCrashTime + 1000});
+      machine.harness.deletions.run(machine.files, machine.harness.clock.monotonic_ms());
       if (!log->is_offline()) check(*log, before);
       log.reset();
       machine.files.crash(CrashLoss::kNothing);

@@ -158,6 +158,13 @@ TEST_P(Files, DeletionsWaitForTheirTimeAndFollowRenames) {
   EXPECT_EQ(deletions.size(), 0u);
 }
 
+TEST(WholeFiles, OneThatDoesNotFitTakesNoSpace) {
+  SimulatedFileSystem files;
+  files.set_capacity(10);
+  EXPECT_FALSE(write_final_file(files, "/snapshot", Buffer(20)));
+  EXPECT_EQ(files.paths(), std::vector<std::string>());
+}
+
 TEST(PosixFiles, LockExcludesOtherProcesses) {
   TemporaryDirectory temporary;
   const auto files = posix_file_system();

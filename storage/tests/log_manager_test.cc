@@ -302,6 +302,7 @@ TEST_F(Manager, APartitionReturnsAfterARemovalThatMetAShortage) {
   const auto again = logs->get_or_create(kA, {}, log_config, logs->log_dirs().online_ids()[1]);
   ASSERT_TRUE(again);
   EXPECT_EQ((*again)->log_end_offset(), 0);
+  EXPECT_TRUE(std::ranges::none_of(files.paths(), [](const auto& path) { return path.contains("-stray"); }));
   logs->shutdown(1);
   EXPECT_TRUE(start()) << "two folders of the partition end a start";
 }

@@ -40,6 +40,12 @@ class LogMove : public ::testing::Test {
     files.crash(loss);
     start();
   }
+  void start_anew() {
+    logs.reset();
+    files.crash(CrashLoss::kNothing);
+    for (const std::string& path : {"/d1", "/d2"}) ASSERT_TRUE(remove_tree(files, path));
+    start();
+  }
   std::shared_ptr<Log> open_log() {
     auto log = logs->get_or_create(kMoved, Uuid::reserved(150), log_config);
     EXPECT_TRUE(log) << (log ? "" : log.error().to_string());
@@ -443,10 +449,7 @@ TEST_F(LogMove, CrashAtEveryOperationLosesNothing) {
   for (std::uint64_t stop = 1; !completed && !HasFailure(); ++stop) {
     for (const CrashLoss loss : {CrashLoss::kNothing, CrashLoss::kAllUnsynced, CrashLoss::kRandom}) {
       SCOPED_TRACE("stopped at operation " + std::to_string(stop));
-      logs.reset();
-      files.crash(CrashLoss::kNothing);
-      for (const std::string& path : {"/d1", "/d2"}) ASSERT_TRUE(remove_tree(files, path));
-      start();
+      start_anew();
       const auto ids = logs->log_dirs().online_ids();
       assigned = ids[0];
       fill(*open_log(), 12);
@@ -465,6 +468,50 @@ TEST_F(LogMove, CrashAtEveryOperationLosesNothing) {
       ASSERT_TRUE(logs->find(kMoved));
       EXPECT_EQ(all_offsets(*logs->find(kMoved)).size(), 36u);
     }
+  }
+}
+
+TEST_F(LogMove, AShortageAtEveryOperationLosesNothing) {
+  for (std::uint64_t step = 1, last = 1; step <= last && !HasFailure(); ++step) {
+    SCOPED_TRACE(step);
+    start_anew();
+    auto log = open_log();
+    // The log ends in a gap, as after a compaction.
+    fill(*log, 12);
+    ASSERT_TRUE(log->truncate_to(35) && log->flush());
+    const std::uint64_t before = files.operations();
+    files.fail_at(before + step, EMFILE);
+    assigned = logs->log_dirs().online_ids()[1];
+    if (logs->begin_move(kMoved, "/d2") && !logs->finish_move(kMoved) && !log->is_offline())
+      logs->cancel_move(kMoved);
+    last = files.operations() - before + 1;
+    if (last <= step) break;
+    const bool has_more = append(*log, make_batch({.count = 3})) && log->flush();
+    log.reset();
+    restart(CrashLoss::kNothing);
+    ASSERT_TRUE(logs->find(kMoved));
+    EXPECT_EQ(all_offsets(*logs->find(kMoved)).size(), has_more ? 36u : 33u);
+  }
+}
+
+TEST_F(LogMove, NoEmptyLogReplacesACopyThatAStartCannotRename) {
+  for (std::uint64_t step = 1, last = 1; step <= last && !HasFailure(); ++step) {
+    start_anew();
+    fill(*open_log(), 12);
+    ASSERT_TRUE(logs->begin_move(kMoved, "/d2"));
+    copy_all();
+    assigned = logs->log_dirs().online_ids()[1];
+    logs.reset();
+    files.crash(CrashLoss::kNothing);
+    ASSERT_TRUE(remove_tree(files, "/d1/moved.x-y-3"));  // as after the first rename of the exchange
+    const std::uint64_t before = files.operations();
+    files.fail_at(before + step, EMFILE);
+    LogManager next(files, clock, *random, {.directories = {"/d1", "/d2"}, .metadata_directory = {}});
+    const bool runs = next.open_directories("cluster", 1) && next.load(plan);
+    last = std::max(last, files.operations() - before + (files.operations() >= before + step));
+    if (!runs) continue;
+    const auto log = next.get_or_create(kMoved, Uuid::reserved(150), log_config, assigned, false);
+    EXPECT_TRUE(!log || (*log)->log_end_offset() == 36) << step;
   }
 }
 

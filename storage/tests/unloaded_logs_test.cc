@@ -214,10 +214,10 @@ TEST_F(Unloaded, NoReplicaMovesOntoAnUnloadedFolder) {
 
 TEST_F(Unloaded, WantedFolderReplacesAStrayInTheTable) {
   LogTable table;
-  table.add_unloaded(kUnloadedA, {nullptr, {}, log_config, /*is_stray=*/true}, false);
-  table.add_unloaded(kUnloadedA, {nullptr, {}, log_config, /*is_stray=*/false}, false);
-  table.add_unloaded(kUnloadedA, {nullptr, {}, log_config, /*is_stray=*/true}, false);
-  EXPECT_FALSE(table.entry_of(kUnloadedA).unloaded.value().is_stray);
+  table.add_unloaded(kUnloadedA, {nullptr, {}, log_config, LogTable::Fate::kSetAside}, false);
+  table.add_unloaded(kUnloadedA, {nullptr, {}, log_config, LogTable::Fate::kLoad}, false);
+  table.add_unloaded(kUnloadedA, {nullptr, {}, log_config, LogTable::Fate::kSetAside}, false);
+  EXPECT_EQ(table.entry_of(kUnloadedA).unloaded.value().fate, LogTable::Fate::kLoad);
 }
 
 TEST_F(Unloaded, LeftoversOfDeletedTopicDoNotBlockNewOne) {
