@@ -66,11 +66,12 @@ class OpenTransactions {
   // Ends the transactions that are complete according to the partition's transaction index.
   Result<void, ErrorCode> end_closed(const storage::Log& log,
                                      coordinators::CoordinatorLogReader& reader) const {
+    if (first_offsets_.empty()) return {};
     std::vector<storage::AbortedEntry> aborted;
     for (const auto& segment : log.cleaning_view().segments) {
       const auto entries = segment->aborted();
       // Without the index, an aborted transaction would count as committed.
-      if (!entries) return unexpected(ErrorCode::kCoordinatorLoadInProgress);
+      if (!entries) return unexpected(error_code_of(storage::to_storage_error(entries.error()).code));
       aborted.insert(aborted.end(), entries->begin(), entries->end());
     }
     for (const auto& [producer_id, offset] : first_offsets_) {

@@ -378,8 +378,11 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
       return other.partition == partition && !other.is_future();
     };
     // After a stop between the two renames of a move, an empty log would take the place of this only copy.
-    if (is_future && is_named && std::ranges::none_of(loading.jobs, is_original))
-      log_dirs_.set_offline(directory->path(), concat("cannot load ", name, ": ", log.error()));
+    if (is_future && is_named && log_dirs_.offline_paths().empty() &&
+        std::ranges::none_of(loading.jobs, is_original))
+      log_dirs_.set_offline(directory->path(), concat("cannot load ", name,
+                                                      ", the only copy of its partition here: ", log.error(),
+                                                      ". To give it up, move that folder away"));
     // The next stop must not mark unverified logs as clean.
     const MutexLock lock(loading.mutex);
     if (!directory->was_clean) directory->loaded = false;
@@ -629,6 +632,8 @@ StorageResult<bool> LogManager::begin_move(const TopicPartition& partition, cons
   const LogTable::Entry entry = table_.entry_of(partition);
   if (!entry.current) return fail(StorageErrorCode::kNotFound, partition.to_string());
   const LogTable::Placed& current = *entry.current;
+  // The copy of a move that is under way may be the only one by now.
+  if (current.log->is_offline()) return fail(StorageErrorCode::kDirectoryOffline, partition.to_string());
   const LogDirectory* under_way = entry.future ? entry.future->directory : nullptr;
   if (under_way == target) return true;
   if (under_way != nullptr) drop_future(partition);
@@ -674,6 +679,10 @@ StorageResult<void> LogManager::finish_move(const TopicPartition& partition) {
   // After a crash, the moved log must have its log start offset.
   checkpoints_.store_recovery_points_of(*to.directory);
   auto done = continue_in(*from.log, *to.log, directory, retired, to.directory->journal.get());
+  // The controller has the replica in the new directory, and replaces it as the leader only if that fails.
+  if (!done && from.log->is_offline() && exists(files_, retired))
+    log_dirs_.set_offline(to.directory->path(),
+                          concat("cannot complete the move of ", partition, ": ", done.error()));
   // After the exchange, the copy is the log, whatever has failed since.
   if (from.log->directory() != directory) return done;
   from.log->parts().folder.set_moving(false);

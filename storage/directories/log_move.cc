@@ -105,6 +105,9 @@ StorageResult<void> exchange_directories(Log& log, Log& copy, const std::string&
     REQUIRES(log_swap, log_writer, log_flusher) {
   FileSystem& files = log.files();
   const std::string before = log.directory();
+  // A lack of descriptors shows here, where the move can still wait.
+  if (auto done = files.sync_directory(parent_path(before)); !done)
+    return log.parts().folder.sync_failure(done.error());
   if (auto done =
           rename_partition_folder(files, log.parts().segments.copy(), before, retired, FolderFate::kNeeded);
       !done)

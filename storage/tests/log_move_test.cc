@@ -2,6 +2,7 @@
 #include <atomic>
 #include <thread>
 
+#include "common/contains.h"
 #include "common/logging.h"
 #include "storage/directories/log_manager.h"
 #include "storage/directories/log_move.h"
@@ -482,8 +483,11 @@ TEST_F(LogMove, AShortageAtEveryOperationLosesNothing) {
     const std::uint64_t before = files.operations();
     files.fail_at(before + step, EMFILE);
     assigned = logs->log_dirs().online_ids()[1];
-    if (logs->begin_move(kMoved, "/d2") && !logs->finish_move(kMoved) && !log->is_offline())
-      logs->cancel_move(kMoved);
+    // The operator gives up a move that has failed.
+    if (logs->begin_move(kMoved, "/d2") && !logs->finish_move(kMoved)) (void)logs->begin_move(kMoved, "/d1");
+    // The controller has the replica in /d2, and replaces a leader only if that directory fails.
+    EXPECT_TRUE(!log->is_offline() || files.info("/d1/moved.x-y-3") ||
+                contains(logs->log_dirs().offline_paths(), "/d2"));
     last = files.operations() - before + 1;
     if (last <= step) break;
     const bool has_more = append(*log, make_batch({.count = 3})) && log->flush();
