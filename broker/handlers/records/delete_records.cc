@@ -46,8 +46,9 @@ ErrorCode delete_records(const Deleted& wanted) {
   storage::Log& log = wanted.partition->log();
   if (const auto start = log.delete_records_before(wanted.offset); !start)
     return error_code_of(start.error().code);
-  const auto stored = log.store_inventory();
-  return stored ? ErrorCode::kNone : error_code_of(stored.error().code);
+  if (const auto stored = log.store_inventory(); !stored) return error_code_of(stored.error().code);
+  // A full disk may not take the new start. Retention frees the segments anyway, and then a retry succeeds.
+  return log.stored_log_start() < wanted.offset ? ErrorCode::kKafkaStorageError : ErrorCode::kNone;
 }
 
 }  // namespace

@@ -108,6 +108,23 @@ def test_new_topics_on_a_full_disk_leave_enough_to_restart(start, layout):
     eventually("the new topic takes records", lambda: calls.produce(node.address, "wide", 199) == 0)
 
 
+@pytest.mark.quick
+def test_records_that_are_deleted_without_a_reserve_stay_deleted_after_a_kill(start, disk):
+    node = start(settings={"barnabas.log.reserve.bytes": 0})
+    count = produce_until_full(node)
+    take_last_blocks(disk)
+    with contextlib.suppress(OSError):  # It may fail, but a confirmation must hold.
+        requests.delete_records(node.address, "orders", 3)
+        node.kill()
+    disk.resize("16m")
+    if node.process.poll() is None:
+        retried("the records are deleted", lambda: requests.delete_records(node.address, "orders", 3))
+        node.kill()
+    node.start()
+    wait_for_records(node, count)
+    assert requests.start_offset(node.address, "orders") == 3
+
+
 def test_a_full_metadata_disk_takes_changes(start, tmp_path, stack):
     other = stack.enter_context(contextlib.closing(Disk(tmp_path / "metadata" / "disk")))
     node = start(settings={"metadata.log.dir": other.data})
