@@ -13,6 +13,7 @@ namespace barnabas::storage {
 struct SimulatedFileSystem::Node {
   bool is_directory = false;
   bool is_read_only = false;
+  bool has_synced_names = false;  // of a directory: a sync need not search the changes
   std::atomic<int> open_count{0};
   Buffer bytes;
   Buffer durable;
@@ -260,6 +261,9 @@ SimulatedFileSystem::Names SimulatedFileSystem::journaled_names() {
 }
 
 void SimulatedFileSystem::note_name(std::string from, std::string to, std::shared_ptr<Node> node) {
+  for (const std::string* path : {&from, &to})
+    if (const auto parent = names_.find(parent_path(*path)); parent != names_.end())
+      parent->second->has_synced_names = false;
   changes_.push_back({std::move(from), std::move(to), std::move(node)});
 }
 
@@ -421,6 +425,9 @@ IoResult<void> SimulatedFileSystem::rename(const std::string& from, const std::s
   // together.
   if (found->second->is_directory) {
     move_all(durable_);
+    found->second->has_synced_names = false;
+    if (const auto parent = names_.find(parent_path(to)); parent != names_.end())
+      parent->second->has_synced_names = false;
     for (NameChange& change : changes_)
       for (std::string* path : {&change.from, &change.to})
         if (*path == from || path->starts_with(from + "/")) *path = to + path->substr(from.size());
@@ -462,6 +469,7 @@ IoResult<void> SimulatedFileSystem::sync_directory(const std::string& directory)
   const MutexLock lock(mutex_);
   if (!names_.contains(directory)) return std::unexpected(IoError{ENOENT, "syncing " + directory});
   if (auto error = step("syncdir", directory)) return std::unexpected(*error);
+  if (std::exchange(names_[directory]->has_synced_names, true)) return {};
   const std::string prefix = join_path(directory, "");
   const auto is_entry = [&prefix](const std::string& path) {
     return path.starts_with(prefix) && path.find('/', prefix.size()) == std::string::npos;
