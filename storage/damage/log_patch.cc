@@ -47,9 +47,10 @@ StorageResult<void> LogPatch::prepare() {
   if (view_->segments.empty()) return {};
   skip_removed_segments();
   const std::int64_t first = view_->segments[view_->index_of(offset_)]->base_offset();
-  const ProducerState before =
-      read_producers(repair_.files(), log_.directory(), first).value_or(ProducerState());
-  for (const ProducerEntry& entry : before.entries())
+  const auto before = read_producers(repair_.files(), log_.directory(), first);
+  if (!before) return log_.parts().folder.io_failure(before.error());
+  if (!*before) return {};
+  for (const ProducerEntry& entry : (*before)->entries())
     if (entry.transaction_first_offset >= 0) open_[entry.producer_id] = entry.epoch;
   return {};
 }

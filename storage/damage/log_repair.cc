@@ -76,7 +76,9 @@ StorageResult<void> LogRepair::begin_at(std::int64_t offset) {
 bool LogRepair::can_patch() const {
   if (!log_.tiering().has_remote_part()) return true;
   const CleaningView view = log_.cleaning_view();
-  return ProducerReplay(files(), log_.directory(), view).begin_before(log_.damage().value_or(Damage()).from);
+  return ProducerReplay(files(), log_.directory(), view)
+      .begin_before(log_.damage().value_or(Damage()).from)
+      .value_or(false);
 }
 
 StorageResult<Damage> LogRepair::widen(std::int64_t from, std::int64_t to) {
@@ -114,7 +116,10 @@ StorageResult<bool> LogRepair::end_patch(const Damage& patched, const std::optio
   ProducerReplay replay(files(), directory, view);
   // The snapshots of compacted segments have transactions whose markers are gone.
   if (!log_.config()->cleanup_compact)
-    replay.begin_before(std::max(rest ? rest->to : patched.from, view.log_start_offset));
+    if (const auto begun =
+            replay.begin_before(std::max(rest ? rest->to : patched.from, view.log_start_offset));
+        !begun)
+      return log_.parts().folder.io_failure(begun.error());
   const ProducerReplay::Limits limits{patched.to, log_.clock().wall_ms(),
                                       log_.environment().producer_expiration_ms};
   // This can take long, so only the segments that are new by then are read under the locks.
@@ -255,7 +260,9 @@ StorageResult<void> LogRepair::store_first_snapshot() {
 StorageResult<void> LogRepair::add_to_snapshot(std::int64_t offset,
                                                const std::map<std::int64_t, ProducerEntry>& open) {
   if (open.empty()) return {};
-  auto producers = read_producers(files(), log_.directory(), offset);
+  auto stored = read_producers(files(), log_.directory(), offset);
+  if (!stored) return log_.parts().folder.io_failure(stored.error());
+  std::optional<ProducerState>& producers = *stored;
   if (!producers) return {};  // no recovery uses it
   for (const auto& [id, entry] : open)
     if (const ProducerEntry* known = producers->find(id);

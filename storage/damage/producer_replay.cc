@@ -9,23 +9,26 @@
 
 namespace barnabas::storage {
 
-std::optional<ProducerState> read_producers(FileSystem& files, const std::string& directory,
-                                            std::int64_t offset) {
+IoResult<std::optional<ProducerState>> read_producers(FileSystem& files, const std::string& directory,
+                                                      std::int64_t offset) {
   const auto bytes = read_file(files, snapshot_path(directory, offset));
+  if (!bytes && !bytes.error().is_not_found()) return std::unexpected(bytes.error());
   ProducerState producers;
   if (!bytes || !producers.load_snapshot(*bytes, 0, INT64_MAX)) return std::nullopt;
   return producers;
 }
 
-bool ProducerReplay::begin_before(std::int64_t offset) {
+IoResult<bool> ProducerReplay::begin_before(std::int64_t offset) {
   // A snapshot below the log start could have a transaction whose marker is not read.
   for (std::size_t i = view_.segments.empty() ? 0 : view_.index_of(offset) + 1;
-       i-- > 0 && view_.segments[i]->base_offset() >= view_.log_start_offset;)
-    if (auto stored = read_producers(files_, directory_, view_.segments[i]->base_offset())) {
-      producers_ = std::move(*stored);
-      next_ = i;
-      return true;
-    }
+       i-- > 0 && view_.segments[i]->base_offset() >= view_.log_start_offset;) {
+    auto stored = read_producers(files_, directory_, view_.segments[i]->base_offset());
+    if (!stored) return std::unexpected(stored.error());
+    if (!*stored) continue;
+    producers_ = std::move(**stored);
+    next_ = i;
+    return true;
+  }
   return false;
 }
 
@@ -39,7 +42,8 @@ IoResult<bool> ProducerReplay::read_closed(const Limits& limits) {
     producers_.on_high_watermark(std::min(offset(), view_.last_stable_offset));  // frees their memory
     if (offset() <= view_.log_start_offset) continue;
     const auto stored = read_producers(files_, directory_, offset());
-    const bool is_right = stored && agrees_with(*stored);
+    if (!stored) return std::unexpected(stored.error());
+    const bool is_right = *stored && agrees_with(**stored);
     if (is_right && offset() >= limits.least_end) return true;
     if (!is_right) snapshot_ = producers_.to_snapshot();
   }

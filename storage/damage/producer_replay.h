@@ -13,8 +13,8 @@
 namespace barnabas::storage {
 
 // The content of the producer snapshot at this offset; nullopt if that is missing or damaged.
-std::optional<ProducerState> read_producers(FileSystem& files, const std::string& directory,
-                                            std::int64_t offset);
+IoResult<std::optional<ProducerState>> read_producers(FileSystem& files, const std::string& directory,
+                                                      std::int64_t offset);
 
 // A recovery that lacked some batches has derived wrong files from all later ones. This reads the segments in
 // order, until a stored snapshot is right again. Single-threaded. Before store(), the caller makes sure that
@@ -26,7 +26,7 @@ class ProducerReplay {
 
   // Begins at the last intact snapshot at or below `offset`. False if there is none; the replay then begins
   // at the log start, as it does without this call.
-  bool begin_before(std::int64_t offset);
+  IoResult<bool> begin_before(std::int64_t offset);
 
   struct Limits {
     std::int64_t least_end = 0;  // no snapshot below it ends the replay

@@ -57,7 +57,7 @@ class Salvager {
   }
 
  private:
-  std::optional<ProducerState> producers_at(std::int64_t offset) const {
+  IoResult<std::optional<ProducerState>> producers_at(std::int64_t offset) const {
     return read_producers(environment_.files, log_.directory(), offset);
   }
 
@@ -65,10 +65,11 @@ class Salvager {
   IoResult<void> find_open_at_start(OpenProducers& open) {
     const auto own = std::ranges::find(view_.segments, plan_.segment);
     auto from = own;
-    std::optional<ProducerState> known;
-    while (!(known = producers_at((*from)->base_offset())) && from != view_.segments.begin()) --from;
-    if (known)
-      for (const ProducerEntry& entry : known->entries())
+    auto known = producers_at((*from)->base_offset());
+    while (known && !*known && from != view_.segments.begin()) known = producers_at((*--from)->base_offset());
+    if (!known) return std::unexpected(known.error());
+    if (*known)
+      for (const ProducerEntry& entry : (*known)->entries())
         if (entry.transaction_first_offset >= 0) open[entry.producer_id] = entry.epoch;
     for (; from != own; ++from) {
       const auto file = (*from)->file();
@@ -95,7 +96,9 @@ class Salvager {
     if (plan_.unended != nullptr)
       for (const auto& [producer, entry] : *plan_.unended)
         if (!open.contains(producer)) forgotten_[producer] = entry.epoch;
-    after_ = producers_at(plan_.reached_offset);
+    auto after = producers_at(plan_.reached_offset);
+    if (!after) return std::unexpected(after.error());
+    after_ = std::move(*after);
     SoundBatches batches(*file_, plan_.range);
     for (;;) {
       const std::int64_t offset = batches.next_offset();

@@ -146,6 +146,22 @@ TEST_P(LogPatchTest, NoPowerLossCostsAnIntactRecord) {
   }
 }
 
+// Without the snapshot, a repair would not know which transactions were open before the damage.
+TEST_P(LogPatchTest, ASnapshotThatCannotBeReadIsNotTakenForAMissingOne) {
+  DamagedLog world(GetParam());
+  flip(world, 1, 2);
+  ASSERT_TRUE(world.open());
+  world.check_all();
+  const auto damaged = world.files.content(file(1));
+  world.files.fail_reads_of(".snapshot");
+  EXPECT_FALSE(patch_from(*world.log, *source.log));
+  EXPECT_EQ(world.files.content(file(1)), damaged);
+  restart(world, CrashLoss::kNothing);
+  world.check_all();
+  ASSERT_TRUE(patch_from(*world.log, *source.log));
+  expect_whole(world);
+}
+
 TEST_P(LogPatchTest, TwoLogsWithDamageInTurnsCompleteEachOther) {
   DamagedLog one(GetParam()), other(GetParam());
   for (const std::size_t batch : {1u, 5u}) flip(one, 1, batch), flip(other, 1, batch + 2);
