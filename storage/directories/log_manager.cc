@@ -680,7 +680,7 @@ StorageResult<void> LogManager::finish_move(const TopicPartition& partition) {
   checkpoints_.store_recovery_points_of(*to.directory);
   auto done = continue_in(*from.log, *to.log, directory, retired, to.directory->journal.get());
   // The controller has the replica in the new directory, and replaces it as the leader only if that fails.
-  if (!done && from.log->is_offline() && exists(files_, retired))
+  if (!done && from.log->is_offline())
     log_dirs_.set_offline(to.directory->path(),
                           concat("cannot complete the move of ", partition, ": ", done.error()));
   // After the exchange, the copy is the log, whatever has failed since.

@@ -498,6 +498,22 @@ TEST_F(LogMove, AShortageAtEveryOperationLosesNothing) {
   }
 }
 
+// The controller has the replica in /d2, and replaces a leader only if that directory fails.
+TEST_F(LogMove, ALogThatFailsAtItsEndTakesTheNewDirectoryOffline) {
+  for (std::uint64_t step = 1; !HasFailure(); ++step) {
+    start_anew();
+    const auto log = open_log();
+    fill(*log, 12);
+    ASSERT_TRUE(logs->begin_move(kMoved, "/d2"));
+    copy_all();
+    const std::uint64_t failing = files.operations() + step;
+    files.fail_at(failing, EIO);
+    (void)logs->finish_move(kMoved);
+    if (files.operations() < failing) break;
+    EXPECT_TRUE(!log->is_offline() || contains(logs->log_dirs().offline_paths(), "/d2")) << step;
+  }
+}
+
 TEST_F(LogMove, NoEmptyLogReplacesACopyThatAStartCannotRename) {
   for (std::uint64_t step = 1, last = 1; step <= last && !HasFailure(); ++step) {
     start_anew();
