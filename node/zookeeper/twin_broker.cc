@@ -37,10 +37,10 @@ Result<void, std::string> check_no_twin(const client::zookeeper::Nodes& nodes, c
     std::this_thread::sleep_for(kBetweenTwinChecks);
     if (nodes.exists(concat("/brokers/ids/", self.node_id)) == false) return {};
   }
-  return unexpected(concat(
-      "Broker ", self.node_id, " of cluster ", self.cluster_id, " runs already at ", other->to_string(),
-      ". A copy must not use the zookeeper.connect of its original (docs/zookeeper.md). ",
-      "If the broker moves, stop it there first"));
+  return unexpected(concat("Broker ", self.node_id, " of cluster ", self.cluster_id, " runs already at ",
+                           other->to_string(),
+                           ". A copy must not use the zookeeper.connect of its original (docs/copies.md). ",
+                           "If the broker moves, stop it there first"));
 }
 
 }  // namespace barnabas::node
