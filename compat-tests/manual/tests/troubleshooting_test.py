@@ -1,4 +1,4 @@
-"""Provokes the messages that docs/troubleshooting.md shows for librdkafka, kafka-python and the broker."""
+"""Provokes the messages that docs/troubleshooting.md shows, or finds them in the sources."""
 import ctypes
 import os
 import re
@@ -133,3 +133,18 @@ def test_a_second_broker_and_a_change_without_the_token(tmp_path, stack):
                                 f"http://127.0.0.1:{first.admin_port}/v3/clusters/any/topics/orders")}
     for heading, output in outputs.items():
         assert is_in_a_line(ENTRIES[heading]["Barnabas"], output), output
+
+
+def test_the_table_of_failed_starts_quotes_the_sources():
+    table = PAGE.split("\n## A start ends\n")[1].split("\n## ")[0]
+    quoted = re.findall(r"`(.+?)`", " ".join(re.findall(r"^\| (.+?) \|", table, re.MULTILINE)))
+    statements = []
+    for folder in ("apps", "broker", "common", "controller", "network", "node", "security", "storage"):
+        for path in (ROOT / folder).rglob("*.cc"):
+            if {"tests", "fuzz", "simulation"}.isdisjoint(path.relative_to(ROOT).parts):
+                joined = re.sub(r'"\s*\n\s*"', "", path.read_text())
+                statements += [" ".join(re.findall(r'"(?:[^"\\\n]|\\.)*"', statement))
+                               for statement in joined.split(";\n")]
+    literals = "\n".join(filter(None, statements))
+    assert quoted
+    assert [shown for shown in quoted if not is_in_a_line(shown, literals)] == []
