@@ -104,7 +104,8 @@ std::string conflict_file(const node::ServerConfig& config) {
 std::string conflict_cure(const node::ServerConfig& config) {
   return concat(
       ". To join that cluster, list all controllers in controller.quorum.bootstrap.servers or --seeds, and "
-      "move this node's log directories aside. To keep this one, stop the other nodes and delete ",
+      "rename this node's log directories, so that it starts without its topics. To keep this node's "
+      "cluster, stop the other nodes and delete ",
       conflict_file(config));
 }
 

@@ -250,9 +250,12 @@ void Broker::directory_failed(const std::string& path) {
   // As in Kafka, the process exits, so that a supervisor can restart it or raise an alarm.
   if (environment_.halt && !stopped_) {
     if (path == logs_.metadata_directory())
-      environment_.halt(concat("The broker stops because its metadata directory ", path, " has failed"));
+      environment_.halt(concat("The broker stops because its metadata directory ", path,
+                               " has failed. Fix the error that the log shows earlier, and start again"));
     else if (logs_.log_dirs().online_ids().empty())
-      environment_.halt("The broker stops because every log directory has failed");
+      environment_.halt(
+          "The broker stops because every log directory has failed. Fix the errors that the log shows "
+          "earlier, and start again");
   }
   environment_.scheduler.run_blocking(work::kReplication, [this] {
     if (broker_epoch() >= 0) membership_->directories_changed(logs_.log_dirs().online_ids());

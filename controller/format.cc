@@ -55,7 +55,8 @@ MetadataResult<void> find_misplaced_metadata(storage::FileSystem& files, const F
     const std::string path = storage::join_path(directory, kMetadataPartitionDirectory);
     if (directory != request.metadata_directory && storage::exists(files, path))
       return error_of(ErrorKind::kWrongSettings, "A metadata log lies in the data directory `", path,
-                      "` (it belongs in ", request.metadata_directory, ").");
+                      "` (it belongs in ", request.metadata_directory,
+                      "). Restore the earlier log.dirs, in the same order, and metadata.log.dir.");
   }
   return {};
 }
@@ -149,7 +150,9 @@ MetadataResult<std::string> choose_cluster_id(storage::FileSystem& files,
   }
   if (!wanted.empty()) return wanted;
   // The unreadable directory may hold the cluster's id.
-  if (!unreadable.empty()) return error_of(ErrorKind::kIo, unreadable);
+  if (!unreadable.empty())
+    return error_of(ErrorKind::kIo, "Cannot read the cluster id: ", unreadable,
+                    ". Check the directory's mount, owner and disk");
   return Uuid::random(random).to_string();
 }
 

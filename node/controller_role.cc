@@ -10,6 +10,31 @@
 namespace barnabas::node {
 namespace {
 
+// The next step after a failed start. A message of several sentences has its own.
+std::string_view controller_start_remedy(const controller::MetadataError& error) {
+  if (error.message.contains(". ")) return {};
+  switch (error.kind) {
+    case controller::ErrorKind::kNoSpace:
+      return ". Free some space on the disk of the metadata directory, but delete none of this node's files";
+    case controller::ErrorKind::kNoDescriptor:
+      return ". Raise the limit of open files";
+    case controller::ErrorKind::kIo:
+      return ". Check the mount, owner and disk of the metadata directory";
+    case controller::ErrorKind::kDamaged:
+    case controller::ErrorKind::kInvalidRecord:
+      return ". Rename this node's directories to keep their data. The node may then start empty if it has "
+             "never had data, or if other controllers run and all partitions have replicas on other nodes. "
+             "Otherwise restore a backup, which lacks the later changes";
+    case controller::ErrorKind::kUnsupported:
+      return ". Run the version that has written the metadata, or a newer one";
+    case controller::ErrorKind::kWrongSettings:
+    case controller::ErrorKind::kOtherHistory:
+    case controller::ErrorKind::kRefused:
+      break;
+  }
+  return {};
+}
+
 std::vector<controller::Endpoint> controller_endpoints_of(const broker::SharedParts& shared) {
   std::vector<controller::Endpoint> endpoints;
   for (const auto& endpoint : shared.listeners.advertised_controller)
@@ -85,7 +110,7 @@ Result<void, std::string> ControllerRole::start(Publish to_broker) {
       to_broker(std::move(image), changes);
     published();
   });
-  if (!started) return unexpected(std::move(started.error().message));
+  if (!started) return unexpected(concat(started.error().message, controller_start_remedy(started.error())));
   if (!has_moved_) may_check_ports_ = true;
   published();
   return {};
@@ -109,8 +134,9 @@ void ControllerRole::use_stored(const std::shared_ptr<const controller::Metadata
     if (shared_.environment.halt)
       shared_.environment.halt(
           "The metadata log of the other controllers has another history: they have begun a new cluster with "
-          "the id of this one. Check which side has your topics, and move the directories of the other side "
-          "aside (docs/troubleshooting.md)");
+          "the id of this one. Check the topics of both clusters. If nobody needs the topics of one cluster, "
+          "stop its nodes and rename their log directories, so that they start empty "
+          "(docs/troubleshooting.md)");
   });
 }
 

@@ -128,7 +128,9 @@ Result<void, std::string> LocalCluster::gather() {
   for (std::size_t place = 2; place <= size(); ++place) {
     while (node(place).metadata().get()->offset() < offset) {
       if (std::chrono::steady_clock::now() > deadline)
-        return unexpected(concat("node ", place, " does not get the metadata"));
+        return unexpected(concat("node ", place, " has not received the latest metadata within ",
+                                 kTimeToFollow.count(),
+                                 " s. Look for an earlier error in the log, and start again"));
       std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
   }

@@ -51,7 +51,8 @@ Result<void, std::string> open_directories(broker::SharedParts& shared, const Qu
   if (auto opened = logs.open_directories(shared.identity.cluster_id, shared.identity.node_id); !opened)
     return unexpected(std::move(opened.error().message));
   if (std::ranges::count(logs.log_dirs().offline_paths(), metadata) > 0)
-    return unexpected(concat("The metadata directory ", metadata, " cannot be used"));
+    return unexpected(concat("The metadata directory ", metadata,
+                             " cannot be used. Fix the error that the log shows earlier, and start again"));
   logs.log_dirs().set_cordoned(broker::cordoned_directories(*layers));
   if (!place.controls) return {};
 

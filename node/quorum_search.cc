@@ -146,7 +146,9 @@ Result<void, std::string> find_founder(broker::SharedParts& shared, const Nodes&
   }
   if (!shared.identity.cluster_id.empty() && shared.identity.cluster_id != *id)
     return unexpected(concat("The controllers in controller.quorum.bootstrap.servers belong to cluster ", *id,
-                             ", but this node was started for cluster ", shared.identity.cluster_id));
+                             ", but this node was started for cluster ", shared.identity.cluster_id,
+                             ". Check these addresses, this node's volume, and barnabas.cluster.id or "
+                             "CLUSTER_ID (docs/troubleshooting.md)"));
   shared.identity.cluster_id = std::move(*id);
   place.joins = true;
   search_logger.info("Joining the controllers of cluster ", shared.identity.cluster_id);

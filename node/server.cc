@@ -303,7 +303,12 @@ Result<void, std::string> Server::apply_stored_logins() {
     const auto old = broker_frames_.login_of(endpoint.name);
     if (!old || !has_stored_login(*configs_.layers(), endpoint)) continue;
     auto login = read_login(*configs_.layers(), endpoint, login_environment(), old->request_bytes_max);
-    if (!login) return unexpected(concat("With the settings that kafka-configs has stored: ", login.error()));
+    if (!login)
+      return unexpected(
+          concat("The login of listener ", endpoint.name,
+                 " fails with the settings that kafka-configs has stored. Restore what they name, or change "
+                 "them with kafka-configs through another broker. The error is: ",
+                 login.error()));
     broker_frames_.replace_login(endpoint.name, std::move(*login));
   }
   return {};

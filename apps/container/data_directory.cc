@@ -230,7 +230,7 @@ std::string check_covered_data(const std::string& directory, bool is_new) {
       std::ofstream(mark) << "Barnabas has a log directory in the folder \"data\" of this volume.\n";
     if (points[folder] != Mount::kUnnamed || points[directory] == Mount::kChosen || !is_new) continue;
     const std::string text =
-        concat("An unnamed volume at ", folder, " covers that folder of the volume at ", parent);
+        concat("An unnamed volume at ", folder, " hides the folder \"data\" of the volume at ", parent);
     constexpr const char* kRemedy =
         "remove this container, and use the image barnabas in place of barnabas:swap";
     if (path_exists(mark)) return concat(text, ", which has data. To serve it, ", kRemedy);

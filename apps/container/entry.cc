@@ -81,7 +81,10 @@ int execute(const Words& words) {
     if (const auto service = service_of_command(words)) return start_beside_broker(*service, words);
     if (!words[0].contains('/')) replace_process(own_program(), with_first({"barnabas"}, words));
   }
-  std::fprintf(stderr, "cannot run %s: %s\n", words[0].c_str(), std::strerror(error));
+  std::fprintf(stderr,
+               "cannot run %s: %s. Correct the container's command, or keep the earlier image if this one "
+               "lacks the program\n",
+               words[0].c_str(), std::strerror(error));
   return kCannotRun;
 }
 

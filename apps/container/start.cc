@@ -1,5 +1,7 @@
 #include "apps/container/start.h"
 
+#include <sys/wait.h>
+
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -250,7 +252,9 @@ int run(node::ConfigSources sources, const ContainerSettings& settings,
     if (const int code = format(sources, config->texts, settings.initial_controllers); code != EXIT_SUCCESS)
       return code;
   if (!settings.of_clients.empty()) write_client_files(settings.of_clients);
-  if (const auto done = run_init_scripts(kInitScripts, directories.front()); !done) return fail(done.error());
+  if (const auto done = run_init_scripts(kInitScripts, directories.front()); !done)
+    return fail(concat("An init script has failed: ", done.error(),
+                       ". Correct it. All init scripts run again at the next start"));
   const auto prepare = [&](node::Server& server) {
     status.set_running(server.addresses());
     if (!last_words.empty()) start_logger.info(last_words);
@@ -292,7 +296,9 @@ int write_settings(const std::string& path, const std::vector<OwnersFile>& files
   for (const auto& [key, value] : is_owners ? settings->texts : all)
     out << key << '=' << node::property_text(value) << '\n';
   out.close();
-  if (!out) return fail(concat("cannot write ", path, ": ", std::strerror(errno)));
+  if (!out)
+    return fail(concat("cannot write the settings to ", path, ": ", std::strerror(errno),
+                       ". Check that the container's user can write that file"));
   return EXIT_SUCCESS;
 }
 
@@ -367,8 +373,10 @@ int start_with_variables() {
   if (const auto command = variables.find("CUSTOM_INIT_SCRIPT"); command != variables.end()) {
     if (const int code = write_settings(kChangeableFile, *files, file); code != EXIT_SUCCESS) return code;
     // It may add the settings that restrict access.
-    if (std::system(command->second.c_str()) != 0)
-      return fail("The command in CUSTOM_INIT_SCRIPT has failed");
+    if (const int status = std::system(command->second.c_str()); status != 0)
+      return fail(concat("The command in CUSTOM_INIT_SCRIPT has failed",
+                         WIFEXITED(status) ? concat(" with exit code ", WEXITSTATUS(status)) : std::string(),
+                         ". Correct the command"));
     return launch(kChangeableFile);
   }
   if (!has_settings(variables) && (file == nullptr || file->path == kOwnFile)) {

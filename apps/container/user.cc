@@ -115,7 +115,9 @@ std::string become_owner(const std::vector<std::string>& directories, const std:
   for (const std::string& path : directories) {
     std::error_code error;
     std::filesystem::create_directories(path, error);
-    if (error) return concat("cannot create ", path, ": ", error.message());
+    if (error)
+      return concat("cannot create ", path, ": ", error.message(),
+                    ". Mount a writable volume there, or correct KAFKA_LOG_DIRS or log.dirs");
     struct stat info{};
     // Root may have formatted a directory of another user.
     if (::stat((path + "/meta.properties").c_str(), &info) == 0 && info.st_uid == kRoot) return {};

@@ -30,8 +30,9 @@ constexpr std::chrono::seconds kDelayAfterDamage(1);
 constexpr std::chrono::milliseconds kDelayAfterDoubt(100);
 constexpr int kDoubtsToRefuse = 40;
 constexpr std::string_view kOtherClusterAdvice =
-    ". Either this node has a wrong volume or cluster id, or the controllers have begun a new cluster by "
-    "mistake. Check which side has your topics, and move the directories of the other side aside "
+    ". Either this node has a wrong volume, cluster id or controller address, or the controllers have begun "
+    "a new cluster by mistake. Check these settings and the topics of both clusters. If nobody needs the "
+    "topics of one cluster, stop its nodes and rename their log directories, so that they start empty "
     "(docs/troubleshooting.md)";
 
 // During an election, the others still name the leader that has ended. A fetch that waits to connect there
@@ -216,7 +217,13 @@ void MetadataFollower::take(const controller::FetchedMetadata& answer) {
     follower_logger.fatal("Cannot follow the metadata after offset ", copy_.applied_end() - 1, ": ",
                           taken.error(), ". This broker keeps the state that it has until the next start");
     stopped_ = true;
-    return give_up(taken.error().message);
+    const std::string& why = taken.error().message;
+    // A message of several sentences has its own next step.
+    return give_up(concat(
+        "Cannot follow the controller's metadata: ", why,
+        why.contains(". ")
+            ? ""
+            : ". Check that this version supports the cluster's levels, and read the controller's log"));
   }
   {
     const MutexLock state(state_);

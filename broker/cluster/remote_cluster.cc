@@ -58,7 +58,9 @@ Result<std::string, std::string> RemoteCluster::find_cluster_id(std::chrono::mil
     if (is_too_old && !std::exchange(has_advised, true)) cluster_logger.info(kTooOldAdvice);
     const std::string why = response ? response->error_message.value_or("") : response.error().to_string();
     if (std::chrono::steady_clock::now() >= deadline)
-      return unexpected(concat("No controller of the quorum has answered: ", why));
+      return unexpected(concat("No controller of the quorum has answered within ", timeout.count(),
+                               " ms. The last attempt went to ", node.to_string(), why.empty() ? "" : ": ",
+                               why, ". Start the controllers, and check their addresses and logs"));
     if (!std::exchange(told, true)) cluster_logger.info("Waiting for a controller of the quorum: ", why);
     std::this_thread::sleep_for(kBetweenAttempts);
   }

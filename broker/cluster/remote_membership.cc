@@ -40,6 +40,26 @@ std::string refusal_text(ErrorCode error, const std::string& cluster_id) {
   }
 }
 
+// The next step once the start gives up. `error` is kNone if no controller has answered.
+std::string_view registration_remedy(ErrorCode error) {
+  switch (error) {
+    case ErrorCode::kNone:
+      return ". Start the controllers, and check their addresses and logs";
+    case ErrorCode::kDuplicateBrokerRegistration:
+      return ". If this node replaces that process, stop that process, wait a few seconds, and start again. "
+             "A new node needs an unused node.id";
+    case ErrorCode::kInconsistentClusterId:
+      return ". Check the controllers' addresses and this node's volume (docs/troubleshooting.md)";
+    case ErrorCode::kUnsupportedVersion:
+      return ". Run a version that supports the cluster's levels (docs/cluster.md)";
+    case ErrorCode::kClusterAuthorizationFailed:
+      return ". Add this node's principal to super.users of the controllers. If it is User:ANONYMOUS, that "
+             "gives all rights to every client without a login";
+    default:
+      return ". Look for the reason in the active controller's log";
+  }
+}
+
 void put_disk_usage(const controller::DiskUsage& usage, protocol::BrokerHeartbeatRequest& request) {
   request.survey_id = usage.survey;
   request.total_bytes = usage.total_bytes;
@@ -121,15 +141,17 @@ Result<void, std::string> RemoteMembership::join(const controller::BrokerDescrip
     const bool may_pass = !response || error == ErrorCode::kDuplicateBrokerRegistration ||
                           error == ErrorCode::kKafkaStorageError;
     if (!may_pass || std::chrono::steady_clock::now() >= deadline)
-      return unexpected(
-          concat("Broker ", settings_.broker_id, " cannot register with the controller: ", why));
+      return unexpected(concat("Broker ", settings_.broker_id, " cannot register with the controller: ", why,
+                               registration_remedy(error)));
     if (!std::exchange(told, true)) remote_membership_logger.info("Waiting for the registration: ", why);
     std::this_thread::sleep_for(kRegistrationPause);
   }
   remote_membership_logger.info("Registered broker ", settings_.broker_id, " with epoch ", epoch_.load());
   beat();
   if (!environment_.await(epoch_, settings_.join_timeout))
-    return unexpected(std::string("The controller does not show this broker's registration"));
+    return unexpected(concat("The controller does not show this broker's registration in its metadata after ",
+                             settings_.join_timeout.count(),
+                             " ms. Check that a majority of the controllers runs, and read their logs"));
   return {};
 }
 

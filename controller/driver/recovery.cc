@@ -115,7 +115,8 @@ MetadataResult<VoterSet> Recovery::choose_voters(bool is_joining) const {
     if (!alone) {
       return error_of(ErrorKind::kWrongSettings,
                       "controller.quorum.voters is not set, and the metadata log was written by a "
-                      "quorum of several nodes");
+                      "quorum of several nodes. Restore this node's earlier controller.quorum.voters or "
+                      "controller.quorum.bootstrap.servers");
     }
     Voter only;
     only.key.id = self.id;
@@ -135,7 +136,8 @@ MetadataResult<VoterSet> Recovery::choose_voters(bool is_joining) const {
                   self.id, " (directory ", config_.directory_id,
                   !has_link_ ? "): a node that is also a broker finds other voters only with "
                                "controller.quorum.voters, or with barnabas.controllers.may.join=true"
-                             : "), which is not one of them");
+                             : "), which is not one of them. Restore this node's earlier node.id and "
+                               "controller.quorum.voters");
 }
 
 // Call it while the loader has the whole log.

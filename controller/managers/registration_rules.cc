@@ -38,7 +38,8 @@ ApiError check_directories(const MetadataImage& image, const BrokerDescription& 
     for (const Uuid& directory : other->directories) {
       if (!directories.contains(directory)) continue;
       return {ErrorCode::kInvalidRegistration,
-              concat("Broker ", id, " already owns the directory ", directory)};
+              concat("Broker ", id, " already owns the directory ", directory, ". If broker ", broker.id,
+                     " has a copy of it, remove the copy from its log.dirs")};
     }
   }
   return {};

@@ -34,7 +34,8 @@ TEST_F(Format, RejectsMetadataInAnotherDirectory) {
     const auto refused = format({"/d2", "/d1"});
     ASSERT_FALSE(refused);
     EXPECT_EQ(refused.error().message,
-              "A metadata log lies in the data directory `/d1/__cluster_metadata-0` (it belongs in /d2).");
+              "A metadata log lies in the data directory `/d1/__cluster_metadata-0` (it belongs in /d2). "
+              "Restore the earlier log.dirs, in the same order, and metadata.log.dir.");
   }
   EXPECT_TRUE(format({"/d1", "/d2"}));
   EXPECT_TRUE(format({"/d1", "/d2", "/d3"})) << "a new directory at the end";

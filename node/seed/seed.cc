@@ -335,7 +335,10 @@ Result<std::vector<std::string>, std::string> files_of(const std::string& path) 
     if (is_seed_name(entry.path())) files.push_back(entry.path());
   if (error) return unexpected(concat("cannot read ", path, ": ", error.message()));
   // Docker makes an empty folder for a mount whose file is missing.
-  if (files.empty() && is_seed_name(path)) return unexpected(concat(path, " is a folder without seed files"));
+  if (files.empty() && is_seed_name(path))
+    return unexpected(concat(path,
+                             " is a folder without seed files. Docker creates one if the file to mount is "
+                             "missing, so check the mount's source"));
   std::ranges::sort(files);
   return files;
 }

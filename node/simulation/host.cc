@@ -86,8 +86,8 @@ void Host::exit_with_error() {
   const std::string text = concat("node ", id_, " has exited: ", last_words_);
   const bool lacks_directory = last_words_.contains("The broker stops because") ||
                                last_words_.contains("the directory of __cluster_metadata-0 is offline") ||
-                               last_words_ == "no log directory can be used" ||
-                               last_words_ == "The metadata directory /disk0/data cannot be used";
+                               last_words_.starts_with("no log directory can be used") ||
+                               last_words_.starts_with("The metadata directory /disk0/data cannot be used");
   if (!is_excused(last_words_) && !(has_offline_directory_ && lacks_directory))
     violate("nodes_keep_running", text);
   note_detail(text);

@@ -93,7 +93,11 @@ Result<Founding::Outcome, Error> Founding::decide(const Founder& self, Rights ri
     }
     auto founder = parse_founder(node->data);
     if (!founder)
-      return unexpected(Error{Error::Kind::kMalformed, concat(kFounderPath, " has unknown content")});
+      return unexpected(Error{
+          Error::Kind::kMalformed,
+          concat("ZooKeeper's node ", kFounderPath,
+                 " is damaged, or from a newer version of Barnabas. Run that version; or stop all brokers, "
+                 "delete /barnabas in ZooKeeper, and start a broker that has the metadata first")});
     if (*founder == self) return Outcome{.kind = Kind::kFounds};
     const bool is_lost = founder->cluster_id != self.cluster_id;
     const bool joins = founder->node_id != self.node_id || (is_lost && !rights.replaces_lost);

@@ -107,7 +107,10 @@ Result<void, std::string> KafkaDirectories::check_identity(const std::string& pa
   else
     id = find_property(properties, "node.id");
   if (id == nullptr || parse_number<std::int32_t>(trim(*id)) != node_id_)
-    return unexpected(concat(path, " belongs to broker ", id ? *id : "none", ", not to ", node_id_));
+    return unexpected(concat(path, " belongs to broker ", id ? *id : "none", ", not to ", node_id_,
+                             id ? ". If it is this broker's directory, set broker.id to the stored id. "
+                                  "Otherwise mount this broker's own volume"
+                                : ". Restore its meta.properties from a backup"));
   return {};
 }
 
@@ -136,7 +139,8 @@ Result<void, std::string> KafkaDirectories::check_folder(const std::string& fold
                              "belongs to the current topic"));
   if (found->leader_epoch >= partition->leader_epoch)
     return unexpected(concat(folder, " has leader epoch ", found->leader_epoch,
-                             ", which ZooKeeper does not know. ZooKeeper's data is older than the records"));
+                             ", which ZooKeeper does not know. ZooKeeper's data is older than the records. "
+                             "Start ZooKeeper with its latest volume"));
   if (!found->old_segment.empty())
     return unexpected(concat(found->old_segment, " has records in the format of Kafka before 0.11. ",
                              "Copy that topic with Apache Kafka, or let these records expire"));

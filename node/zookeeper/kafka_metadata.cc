@@ -237,7 +237,9 @@ class Translation {
             key, is_encrypted ? " is encrypted" : " is dynamic",
             ". Put it into the broker's settings, and delete it here with kafka-configs of Apache Kafka"));
       if (key == "remote.storage.enable" && lower_case(trim(value)) == "true")
-        refuse("the topic has records in tiered storage, which the import does not take over");
+        refuse(
+            "the topic has records in tiered storage, which the import does not take over. With Apache "
+            "Kafka, copy all its records to a topic without tiered storage, and then delete it");
       const Option* option = broker::config_option(options_, resource.type, key);
       if (option == nullptr) {
         result_.warnings.push_back(concat(key, " in ", path, " is left out: Kafka 4 has no such setting"));
@@ -356,13 +358,18 @@ Result<KafkaNodes, client::zookeeper::Error> read_kafka_nodes(const client::zook
 
 Result<KafkaMetadata, std::string> translate_nodes(const KafkaNodes& nodes,
                                                    const broker::ConfigTexts& fixed) {
+  constexpr const char* kRepair =
+      ". Check that Apache Kafka starts with this ZooKeeper, and repair that node";
   Translation translation(nodes);
   try {
     return translation.run(fixed);
   } catch (const json::Value::exception&) {
-    return unexpected(concat("ZooKeeper's node ", translation.path(), " is not in Kafka's format"));
+    return unexpected(concat("ZooKeeper's node ", translation.path(), " is not in Kafka's format", kRepair));
   } catch (const std::runtime_error& error) {
-    return unexpected(concat("ZooKeeper's node ", translation.path(), " is refused: ", error.what()));
+    // A reason of several sentences has its own next step.
+    const std::string why = error.what();
+    return unexpected(concat("ZooKeeper's node ", translation.path(), " is refused: ", why,
+                             why.contains(". ") ? "" : kRepair));
   }
 }
 

@@ -45,6 +45,12 @@ std::string orphans_text(const Founding::Outcome& outcome) {
       ". Restore its volume; or, for a new cluster, empty theirs, too, or delete /barnabas in ZooKeeper");
 }
 
+std::string failed_request_text(const zookeeper::Error& error) {
+  if (error.kind == zookeeper::Error::Kind::kMalformed) return error.message;
+  return concat("A request to ZooKeeper has failed: ", error.message,
+                ". Check ZooKeeper's log, zookeeper.connect and this broker's login at ZooKeeper");
+}
+
 }  // namespace
 
 ZooKeeperMembership::ZooKeeperMembership(ZooKeeperSettings settings, std::int32_t node_id,
@@ -135,10 +141,10 @@ std::string ZooKeeperMembership::look_before_founding() {
   if (!session_.connects_at_once())
     return session_.has_stand_in() && !settings_.is_replicated ? "" : explain_silence();
   const auto has_founder = Founding(session_.nodes()).has_founder();
-  if (!has_founder) return has_founder.error().message;
+  if (!has_founder) return failed_request_text(has_founder.error());
   if (*has_founder) return {};
   const auto topics = topics_of_kafka(session_.nodes());
-  if (!topics) return topics.error().message;
+  if (!topics) return failed_request_text(topics.error());
   if (topics->empty()) return {};
   return concat("ZooKeeper has topics of Apache Kafka, such as ", topics->back(), " (", topics->size(),
                 " in all), but the log directories of this broker are empty. To import them, mount Kafka's "
@@ -150,12 +156,12 @@ std::string ZooKeeperMembership::look_before_founding() {
 std::string ZooKeeperMembership::look_for_other_cluster() {
   if (!session_.connects_at_once()) return explain_silence();
   const auto outcome = decide({});
-  if (!outcome) return outcome.error().message;
+  if (!outcome) return failed_request_text(outcome.error());
   const std::string conflict = conflict_in(*outcome, true);
   if (conflict.empty()) return {};
   (void)Founding(session_.nodes()).note_rival(self_);  // a failure is repeated with the next look
   return conflict +
-         ". Stop all brokers, move the log directories of the cluster that you do not need aside, and delete "
+         ". Stop all brokers, rename the log directories of the cluster that you do not need, and delete "
          "/barnabas in ZooKeeper. To keep both clusters, give each a chroot in zookeeper.connect";
 }
 
@@ -240,7 +246,7 @@ std::string ZooKeeperMembership::look_for_founder(const HeldData& held) {
   const Founding founding(session_.nodes());
   const bool is_new = held.cluster_id.empty();
   const auto has_replicas = session_.nodes().exists(kReplicatedPath);
-  if (!has_replicas) return has_replicas.error().message;
+  if (!has_replicas) return failed_request_text(has_replicas.error());
   if (*has_replicas && !settings_.is_replicated) {
     if (const auto marked = write_replicated_mark(directories_.front()); !marked) return marked.error();
     settings_.is_replicated = true;
@@ -250,11 +256,11 @@ std::string ZooKeeperMembership::look_for_founder(const HeldData& held) {
   const bool may_found = is_new || (has_never_joined(held) && !settings_.is_replicated &&
                                     !settings_.expects_others && !settings_.has_met_other_cluster);
   auto outcome = decide({.may_found = may_found});
-  if (!outcome) return outcome.error().message;
+  if (!outcome) return failed_request_text(outcome.error());
   // A broker that knows the cluster's id finds its own entry also after it has lost the metadata.
   if (outcome->kind == Kind::kFounds) {
     auto members = founding.others_of(self_, node_id_);
-    if (!members) return members.error().message;
+    if (!members) return failed_request_text(members.error());
     if (!members->empty() || held.kind == HeldData::Kind::kRecords)
       *outcome = {Kind::kOrphans, self_, std::move(*members)};
   }
@@ -269,7 +275,8 @@ std::string ZooKeeperMembership::look_for_founder(const HeldData& held) {
     case Kind::kFounds:
       return {};
     case Kind::kOpen:
-      return "no broker has published that it has founded the cluster";
+      return "no broker has published that it has founded the cluster. Start the broker that has the "
+             "metadata, and give all brokers the same zookeeper.connect";
     case Kind::kOrphans:
       // The other controllers have the metadata, unless they have lost theirs, too, and wait for a founder.
       if (settings_.is_replicated && std::ranges::any_of(controllers_, client::listens)) return {};
@@ -279,8 +286,11 @@ std::string ZooKeeperMembership::look_for_founder(const HeldData& held) {
   }
   if (!is_new && founder_.cluster_id != held.cluster_id)
     return concat("the log directories belong to cluster ", held.cluster_id, ", but broker ",
-                  founder_.node_id, " has founded cluster ", founder_.cluster_id);
-  return controllers_.empty() ? "the founder has not started yet" : "";
+                  founder_.node_id, " has founded cluster ", founder_.cluster_id,
+                  ". Check zookeeper.connect and this broker's volume");
+  return controllers_.empty() ? concat("broker ", founder_.node_id,
+                                       " has founded the cluster, but has not started yet. Start that broker")
+                              : std::string();
 }
 
 std::string ZooKeeperMembership::explain_silence() const {

@@ -125,8 +125,8 @@ Result<void, std::string> ZooKeeperSecurity::settle() {
     } else {
       return unexpected(
           "The ACLs in ZooKeeper are not known, and with allow.everyone.if.no.acl.found=true their resources "
-          "would be open to everybody. Start ZooKeeper and let this broker read them; or remove "
-          "zookeeper.connect");
+          "would be open to everybody. Start ZooKeeper and let this broker read them. Removing "
+          "zookeeper.connect would open these resources to everybody");
     }
   }
   if (acl_settings_ && has_stand_in_ && !knows_acls())

@@ -35,13 +35,17 @@ StorageResult<void> LogDirectories::settle_identities(const std::string& cluster
     const auto mismatch = [&](std::string_view what, const auto& found, const auto& wanted) {
       return fail(StorageErrorCode::kInvalidFile,
                   concat(directory.path(), " belongs to ", what, ' ', found, ", not to ", wanted,
-                         ", according to its meta.properties"));
+                         ", according to its meta.properties. If it is this node's directory, start with the "
+                         "stored id. Otherwise use another directory"));
     };
     if ((*identity)->cluster_id != cluster_id_)
       return mismatch("cluster", (*identity)->cluster_id, cluster_id_);
     if ((*identity)->node_id != node_id) return mismatch("node", (*identity)->node_id, node_id);
     if ((*identity)->directory_id && !ids.insert(*(*identity)->directory_id).second)
-      return fail(StorageErrorCode::kInvalidFile, concat("two log directories have the id ", directory.id()));
+      return fail(StorageErrorCode::kInvalidFile,
+                  concat("two log directories have the id ", directory.id(), ", so ", directory.path(),
+                         " and another one are copies of each other, or the same directory. Keep only the "
+                         "one with the latest records in log.dirs"));
   }
   if (cluster_id_.empty())
     return fail(StorageErrorCode::kNotFound,
@@ -55,7 +59,9 @@ StorageResult<void> LogDirectories::settle_identities(const std::string& cluster
       set_offline(directory.path(), done.error().to_string());
     any_online |= directory.is_online();
   }
-  if (!any_online) return fail(StorageErrorCode::kIo, "no log directory can be used");
+  if (!any_online)
+    return fail(StorageErrorCode::kIo,
+                "no log directory can be used. Fix the errors that the log shows earlier, and start again");
   return {};
 }
 

@@ -55,7 +55,8 @@ StorageResult<void> LogDirectory::open() {
   auto lock = files_.lock(join_path(path_, kLock));
   if (!lock && lock.error().code == EAGAIN)
     return fail(StorageErrorCode::kLocked,
-                concat("another process (a broker?) holds ", join_path(path_, kLock)));
+                concat("another process (a broker?) holds ", join_path(path_, kLock),
+                       ". Stop that process, or give this node its own log.dirs"));
   if (!lock) return std::unexpected(to_storage_error(lock.error()));
   lock_ = std::move(*lock);
   return {};
@@ -71,13 +72,14 @@ StorageResult<std::optional<LogDirectory::Identity>> LogDirectory::read_identity
     return found == nullptr ? std::string() : *found;
   };
   const auto invalid = [&](std::string_view why) {
-    return fail(StorageErrorCode::kInvalidFile, concat(join_path(path_, kMetaProperties), ": ", why));
+    return fail(StorageErrorCode::kInvalidFile, concat(join_path(path_, kMetaProperties), ": ", why,
+                                                       ". Restore the file from a backup of this directory"));
   };
   // Version 0 (ZooKeeper clusters) names the node id broker.id.
   const std::string version = value("version").empty() ? "0" : value("version");
   if (version != "0" && version != "1") return invalid("unknown version " + version);
   if (version == "0" && value("broker.id").empty())
-    return invalid("the file is damaged, because it has neither version=1 nor broker.id. Restore it");
+    return invalid("the file is damaged, because it has neither version=1 nor broker.id");
   if (version == "0" && has_partitions(files_, path_)) {
     return fail(
         StorageErrorCode::kInvalidFile,

@@ -105,7 +105,8 @@ LogManager::~LogManager() = default;
 StorageResult<void> LogManager::open_directories(const std::string& cluster_id, std::int32_t node_id) {
   for (const std::string& path : with_metadata_directory(config_)) {
     if (log_dirs_.find(path) != nullptr)
-      return fail(StorageErrorCode::kAlreadyExists, concat("duplicate log directory: ", path));
+      return fail(StorageErrorCode::kAlreadyExists,
+                  concat("duplicate log directory: ", path, ". List it only once in log.dirs"));
     LogDirectory& directory = log_dirs_.add(path);
     directory.journal = std::make_unique<Journal>(
         files_, path,

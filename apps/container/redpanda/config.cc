@@ -90,9 +90,9 @@ void replace_list(Config& config, const std::string& key, Entries entries) {
     if (same != entries.end())
       same->try_emplace(kMethod, field(old, kMethod));
     else if (is_on(field(old, kMethod)))
-      throw std::runtime_error(
-          concat("The listener '", field(old, "name"), "' of ", key,
-                 " restricts access, but a flag replaces it with listeners of other names"));
+      throw std::runtime_error(concat("The listener '", field(old, "name"), "' of ", key,
+                                      " restricts access, but a flag replaces it with listeners of other "
+                                      "names. Use the same listener name in the flag"));
   }
   config.lists[key] = std::move(entries);
 }

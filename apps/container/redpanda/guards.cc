@@ -14,6 +14,8 @@ namespace barnabas::apps::redpanda {
 namespace {
 
 constexpr std::string_view kNodeUser = "__node";
+constexpr std::string_view kGuardWithoutEffect =
+    "has no effect here. Keep Redpanda's image, or remove the setting to run without that restriction";
 
 [[noreturn]] void refuse_guard(std::string_view key, std::string_view reason) {
   throw std::runtime_error(concat("Redpanda's setting ", key, " restricts access, but ", reason));
@@ -129,7 +131,7 @@ void Guards::add_tls(const std::string& listener, Values tls) {
     if (is_on(value))
       refuse_guard(key, "TLS here has only cert_file, key_file, truststore_file and require_client_auth");
   for (const char* key : {"tls_v1_2_cipher_suites", "tls_v1_3_cipher_suites"})
-    if (is_on(field(config_.values, key))) refuse_guard(key, "has no effect here");
+    if (is_on(field(config_.values, key))) refuse_guard(key, kGuardWithoutEffect);
   if (take(config_.values, "tls_min_version") == "v1.3") settings_.texts["ssl.enabled.protocols"] = "TLSv1.3";
 }
 
@@ -212,7 +214,7 @@ void Guards::finish() {
     texts["sasl.enabled.mechanisms"] = "SCRAM-SHA-256,SCRAM-SHA-512";
     check_mechanisms("sasl_mechanisms", "SCRAM");
     if (is_on(field(config_.values, "sasl_mechanisms_overrides")))
-      refuse_guard("sasl_mechanisms_overrides", "has no effect here");
+      refuse_guard("sasl_mechanisms_overrides", kGuardWithoutEffect);
     if (const std::string time = take(config_.values, "kafka_sasl_max_reauth_ms"); is_on(time))
       texts["connections.max.reauth.ms"] = time;
   }
@@ -249,7 +251,7 @@ void Guards::finish() {
                      concat("its entry with the name '", field(one, "name"), "' applies to no listener"));
   }
   for (const auto& [key, value] : config_.values)
-    if (is_on(value) && tools::restricts_access(key, value)) refuse_guard(key, "has no effect here");
+    if (is_on(value) && tools::restricts_access(key, value)) refuse_guard(key, kGuardWithoutEffect);
 }
 
 }  // namespace barnabas::apps::redpanda

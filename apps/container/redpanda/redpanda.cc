@@ -36,7 +36,10 @@ struct Listener {
 Listener listener_of(const Values& entry, std::uint16_t usual_port) {
   const std::string text = field(entry, "port");
   const auto port = text.empty() ? usual_port : parse_number<std::uint16_t>(text);
-  if (!port) throw std::runtime_error(concat("'", text, "' is not a port"));
+  if (!port)
+    throw std::runtime_error(
+        concat("'", text,
+               "' is not a port. Replace it in Redpanda's flags or settings with a number from 0 to 65535"));
   std::string host = field(entry, "address");
   std::erase_if(host, [](char one) { return one == '[' || one == ']'; });
   return {listener_name(entry), {host, *port}};

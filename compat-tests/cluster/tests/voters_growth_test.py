@@ -205,7 +205,7 @@ def test_new_nodes_that_have_begun_their_own_cluster_are_named(nodes):
     expect.brokers(nodes[1:])
     nodes[0].launch()
     assert nodes[0].process.wait(40) == 1
-    for advice in ("a wrong volume or cluster id", "begun a new cluster", "which side has your topics"):
+    for advice in ("a wrong volume, cluster id", "begun a new cluster", "the topics of both clusters"):
         assert advice in nodes[0].log()
     for node in nodes[1:]:
         node.kill()

@@ -91,7 +91,7 @@ def test_a_founder_with_records_ends_when_it_meets_the_older_cluster(cluster):
     for node in others:
         node.launch()
     assert first.process.wait(timeout=30) == 1
-    assert "log directories aside" in first.log()
+    assert "rename this node's log directories" in first.log()
     for node in others:
         node.kill()
     first.launch()

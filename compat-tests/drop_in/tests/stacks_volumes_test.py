@@ -99,7 +99,7 @@ def test_data_survives_the_swap_and_the_way_back(containers, project, family, ki
         project.mount(kind, path)
     project.up(stand_in)
     project.write("before")
-    assert "covers" not in project.up(containers.swap_image)
+    assert "hides the folder" not in project.up(containers.swap_image)
     project.write("after")
     assert project.has("before", "after")
     project.up(stand_in)
