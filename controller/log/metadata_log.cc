@@ -266,6 +266,8 @@ MetadataResult<void> MetadataLog::cut_at_loss(bool keeps_start) {
 // For example after a crash between storing another node's snapshot and restarting the log.
 bool MetadataLog::is_behind(const SnapshotId& snapshot) const {
   const bool has_records = log_->log_end_offset() > log_->log_start_offset();
+  if (snapshot.end_offset == log_->log_end_offset())
+    return has_records && snapshot.epoch != log_->latest_epoch();
   return snapshot.end_offset > log_->log_end_offset() ||
          (has_records && snapshot.epoch > log_->latest_epoch());
 }
@@ -416,9 +418,11 @@ std::optional<SnapshotId> MetadataLog::newest_snapshot() const {
   return snapshots_.back();
 }
 
+// A cleaning that has failed leaves snapshots that the log no longer continues.
 std::optional<SnapshotId> MetadataLog::oldest_snapshot() const {
-  if (snapshots_.empty()) return std::nullopt;
-  return snapshots_.front();
+  const auto oldest = std::ranges::lower_bound(snapshots_, start_offset(), {}, &SnapshotId::end_offset);
+  if (oldest == snapshots_.end()) return std::nullopt;
+  return *oldest;
 }
 
 std::string MetadataLog::path_of(const SnapshotId& id) const {

@@ -55,6 +55,20 @@ TEST_F(CleanedMetadataLog, KeepsItsEpochWithoutRecords) {
   EXPECT_EQ((*log)->end().epoch, 1);
 }
 
+TEST_F(CleanedMetadataLog, AStartDropsRecordsThatEndWithTheLeadersSnapshotInAnotherEpoch) {
+  node.join();
+  auto log = reopen();
+  ASSERT_TRUE(log) << log.error().message;
+  const SnapshotId taken{(*log)->end().offset, (*log)->end().epoch - 1};
+  ASSERT_TRUE((*log)->restart(taken, (*log)->snapshot_bytes((*log)->newest_snapshot().value()).value()));
+  log->reset();
+
+  log = MetadataLog::open(node.environment, {.metadata_directory = "/data"});
+  ASSERT_TRUE(log) << log.error().message;
+  EXPECT_EQ((*log)->start_offset(), taken.end_offset);
+  EXPECT_EQ((*log)->end().epoch, taken.epoch);
+}
+
 TEST_F(CleanedMetadataLog, KeepsItsEpochWhenTruncatedToItsSnapshot) {
   ASSERT_TRUE(node.active->write_snapshot());
   const std::int64_t end = node.active->next_offset();
@@ -89,6 +103,30 @@ TEST(ActiveControllerTest, CleaningContinuesAfterAShortage) {
       const auto is_segment = [](const std::string& path) { return path.ends_with(".log"); };
       EXPECT_LE(std::ranges::count_if(files.paths(), is_segment), 2) << "step " << step;
     }
+}
+
+// A leader compares the epoch of a fetch at its log start with that of this snapshot.
+TEST(ActiveControllerTest, TheLogContinuesItsOldestSnapshotAfterAFailedCleaning) {
+  int moved_starts = 0;
+  for (std::uint64_t step = 1;; ++step) {
+    SimulatedFileSystem files;
+    Node node(files);
+    ASSERT_TRUE(node.format() && node.start());
+    node.join();
+    ASSERT_TRUE(node.active->write_snapshot());
+    node.active->stop();
+    const auto log =
+        MetadataLog::open(node.environment, {.metadata_directory = "/data", .retention_bytes = 0});
+    ASSERT_TRUE(log) << log.error().message;
+    (*log)->set_high_watermark((*log)->end().offset);
+    const std::uint64_t failing = files.operations() + step;
+    files.fail_at(failing, ENOSPC);
+    const bool is_clean = (*log)->clean(node.clock.wall_ms()).has_value();
+    if (files.operations() < failing) break;
+    moved_starts += !is_clean && (*log)->start_offset() > 0;
+    EXPECT_EQ((*log)->oldest_snapshot().value().end_offset, (*log)->start_offset()) << "step " << step;
+  }
+  EXPECT_GT(moved_starts, 0);
 }
 
 TEST(ActiveControllerTest, AnyFailedStepOfACleaningLosesNothing) {
