@@ -157,8 +157,16 @@ class Draft {
       set_recovery_state(LeaderRecoveryState::kRecovering);
   }
 
+  // Without a leader, "recovering" has other meanings: see is_marked() and awaits_first_leader(). So the
+  // state ends with its leader, or when the eligible leader replicas replace the mark.
+  void end_recovery() {
+    if (isr_.empty() && !partition_.isr.empty() && (partition_.has_leader() || change_.elr_enabled))
+      set_recovery_state(LeaderRecoveryState::kRecovered);
+  }
+
   void set_recovery_state(LeaderRecoveryState state) {
-    if (state != partition_.recovery_state) record_.leader_recovery_state = static_cast<std::int8_t>(state);
+    record_.leader_recovery_state =
+        state == partition_.recovery_state ? blank().leader_recovery_state : static_cast<std::int8_t>(state);
   }
 
   bool may_lead(std::int32_t broker) const {
@@ -195,6 +203,7 @@ class Draft {
 
   void elect() {
     const Elected elected = choose();
+    if (elected.leader == kNoLeader) end_recovery();
     if (elected.leader == partition_.leader) return;
     record_.leader = elected.leader;
     if (elected.unclean) {

@@ -5,6 +5,7 @@
 
 #include "controller/features.h"
 #include "controller/managers/brokers.h"
+#include "controller/managers/partition_change.h"
 #include "controller/tests/applied.h"
 #include "controller/tests/support.h"
 
@@ -239,6 +240,60 @@ TEST_F(LostDisk, AnUncleanElectionTakesTheLongestLog) {
   report();
   EXPECT_EQ(partition().leader, 2);
   EXPECT_EQ(partition().recovery_state, LeaderRecoveryState::kRecovering);
+}
+
+TEST_F(LostDisk, AnUncleanElectionDoesNotWaitForALeaderThatNeverRecovered) {
+  settings.unclean_leader_election = true;
+  for (const bool yields : {false, true}) {
+    begin(3, 1);
+    logs = {{1, {0, 0, 100}}, {2, {0, 0, 200}}};
+    restart(1);
+    restart(2);
+    crash(3);
+    report();
+    ASSERT_EQ(partition().leader, 2);
+    if (yields) {
+      ReplicaDirectory lost;
+      lost.topic_id = testing::kTopicId;
+      lost.partition = 0;
+      lost.directory = kDirectoryLost;
+      apply(manager.assign_directories(*image, 2, epoch(2), {lost}).records);
+    } else {  // It crashes again before it has reported its log.
+      crash(1);
+      crash(2);
+      BrokerDescription description;
+      description.id = 2;
+      description.directories = {old_disk(2)};
+      description.min_isr = min_in_sync;
+      apply(manager.register_broker(*image, description, image->offset() + 1).records);
+      restart(1);
+    }
+    report();
+    wait_long();
+    EXPECT_EQ(partition().leader, 1) << yields;
+  }
+}
+
+TEST_F(LostDisk, WithoutEligibleReplicasAnUncleanLeaderIsMarkedOnlyAfterACrash) {
+  settings.unclean_leader_election = true;
+  for (const bool has_crashed : {false, true}) {
+    begin(3, 1, false);
+    logs = {{1, {0, 0, 100}}, {2, {0, 0, 200}}};
+    restart(1);
+    restart(2);
+    crash(3);
+    report();
+    crash(1);
+    ASSERT_EQ(partition().leader, 2);
+    ASSERT_EQ(partition().recovery_state, LeaderRecoveryState::kRecovering);
+    BrokerDescription description;
+    description.id = 2;
+    description.directories = {old_disk(2)};
+    description.min_isr = min_in_sync;
+    if (!has_crashed) description.previous_broker_epoch = epoch(2);
+    apply(manager.register_broker(*image, description, image->offset() + 1).records);
+    EXPECT_EQ(crashed_keepers(partition()).has_value(), has_crashed);
+  }
 }
 
 TEST_F(LostDisk, ALowerMinimumInASettingsFileEndsTheEligibilityOfOthers) {
