@@ -337,6 +337,7 @@ void MetadataFollower::fetch_snapshot(controller::OffsetAndEpoch id, std::shared
             } else {
               follower_logger.error("The controller's snapshot of the metadata cannot be read: ",
                                     loaded.error());
+              return fetch_after(kDelayAfterDamage);
             }
           }
           fetch_more();
