@@ -1,6 +1,6 @@
 // The rules about brokers, replicas, disks, partitions and transactions.
 //
-// All rules of the doctor take facts and return findings, without I/O. docs/doctor.md states their
+// All rules of the doctor take facts and return findings, without I/O. docs/doctor.md states the main
 // thresholds. Times are in milliseconds since 1970.
 #pragma once
 
