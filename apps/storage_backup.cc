@@ -183,7 +183,9 @@ int list_points(tools::Arguments arguments) try {
     tools::print_line("barnabas.backup.retention.ms=", *access.history_ms, " would delete ",
                       expired.empty() ? "nothing now" : expired, '.');
   }
-  return has_any ? EXIT_SUCCESS : exit_code_for({"The store has no such backup. Check its URL and prefix."});
+  return has_any ? EXIT_SUCCESS
+                 : exit_code_for({"The store has no such backup. Check its URL and prefix. If the cluster "
+                                  "has just begun its backup, wait for the first point."});
 } catch (const node::RestoreFailure& failure) {
   return exit_code_for({failure.what()});
 }
