@@ -252,7 +252,8 @@ StorageResult<void> Append::make_room(const LogConfig& config) {
   }
   // If the batches follow a gap, the new segment begins with it. Between segments, it would need a sync.
   const bool fits = info_.last_offset - log_.log_end_offset() <= std::numeric_limits<std::int32_t>::max();
-  return roll_to(log_, fits ? log_.log_end_offset() : info_.first_offset);
+  return roll_to(log_, fits ? log_.log_end_offset() : info_.first_offset,
+                 options_.waiting == Waiting::kAllowed ? RollSyncs::kAll : RollSyncs::kNone);
 }
 
 StorageResult<void> Append::write_batches() {

@@ -56,7 +56,7 @@ StorageResult<void> LogFlusher::roll_beside_appends() {
   if (auto done = log_.parts().folder.check_open(); !done) return done;
   const auto& segments = log_.parts().segments.for_writer();
   if (segments.empty() || segments.back()->size() == 0) return {};
-  return roll_to(log_, log_.log_end_offset(), /*is_prepared=*/true);
+  return roll_to(log_, log_.log_end_offset(), RollSyncs::kOfGap);
 }
 
 StorageResult<void> LogFlusher::flush_if_due() {

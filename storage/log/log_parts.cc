@@ -40,7 +40,7 @@ StorageResult<void> add_segment(Log& log, std::int64_t base_offset) {
   return {};
 }
 
-StorageResult<void> roll_to(Log& log, std::int64_t base_offset, bool is_prepared) {
+StorageResult<void> roll_to(Log& log, std::int64_t base_offset, RollSyncs syncs) {
   LogParts& parts = log.parts();
   Segment& active = *parts.segments.for_writer().back();
   if (active.size() == 0 && active.base_offset() == base_offset) {
@@ -50,15 +50,15 @@ StorageResult<void> roll_to(Log& log, std::int64_t base_offset, bool is_prepared
   ASSERT(base_offset > active.base_offset());
   if (auto done = put_back_active(log); !done) return done;
   // The journal restores only the end of a log.
-  if (!is_prepared && parts.journal.may_have_records())
+  if (syncs == RollSyncs::kAll && parts.journal.may_have_records())
     if (auto done = parts.flusher.flush_to(log.log_end_offset()); !done) return done;
   if (auto done = active.store_indexes(); !done) return parts.folder.io_failure(done.error());
-  if (parts.inventory.may_hide_gap_at(base_offset)) {
+  if (syncs != RollSyncs::kNone && parts.inventory.may_hide_gap_at(base_offset)) {
     auto done = active.files().sync_log();
     if (done) done = log.files().sync_directory(log.directory());
     if (!done) return parts.folder.sync_failure(done.error());
   }
-  if (!is_prepared && parts.segments.for_writer().size() == 1 && !parts.inventory.is_missing())
+  if (syncs == RollSyncs::kAll && parts.segments.for_writer().size() == 1 && !parts.inventory.is_missing())
     if (auto done = parts.inventory.begin(); !done) return done;
   parts.producers.set_end_offset(base_offset);
   if (auto done = parts.producers.take_snapshot(base_offset); !done) return done;

@@ -47,8 +47,12 @@ void update_stable_offset(Log& log) REQUIRES(log_state);
 SegmentPtr new_segment(const Log& log, std::int64_t base_offset, std::string_view suffix = "")
     EXCLUDES(log_state);
 StorageResult<void> add_segment(Log& log, std::int64_t base_offset) REQUIRES(log_writer);
-// `is_prepared`: the caller has done the syncs, as LogFlusher does for a postponed roll.
-StorageResult<void> roll_to(Log& log, std::int64_t base_offset, bool is_prepared = false)
+enum class RollSyncs : std::uint8_t {
+  kAll,
+  kOfGap,  // The caller has done the others, as LogFlusher does for a postponed roll.
+  kNone,   // The caller has seen that none is needed. LogInventory::do_without() syncs if that changes.
+};
+StorageResult<void> roll_to(Log& log, std::int64_t base_offset, RollSyncs syncs = RollSyncs::kAll)
     REQUIRES(log_writer);
 
 }  // namespace barnabas::storage
