@@ -54,10 +54,10 @@ def test_coordinators_serve_without_controllers(stack, tmp_path):
     controller.kill()
     throughout("the offset is shown", lambda: calls.committed(coordinator.address, "red", "orders") == 10, 3)
     commit(coordinator, 11)
-    second.kill()
     assert calls.committed(coordinator.address, "red", "orders") == 11
-    third.kill()
-    assert calls.committed(coordinator.address, "red", "orders") is None
+    for follower in (second, third):  # one silent follower could be the successor
+        follower.kill()
+        assert calls.committed(coordinator.address, "red", "orders") is None
     steady = {key: member[key] for key in ("GroupId", "MemberId", "MemberEpoch")}
     assert calls.ask(coordinator.address, "ConsumerGroupHeartbeat", steady)["ErrorCode"] == 0
 
