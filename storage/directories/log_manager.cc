@@ -38,6 +38,20 @@ constexpr std::string_view kFuture = "-future";
 // Clean partitions per loading thread: fewer are not worth another thread.
 constexpr std::size_t kJobsPerThread = 32;
 
+// A start leaves an empty folder alone if the broker lacks its partition. Beside a new folder in another
+// directory, it would prevent the next start. Fails only for a shortage.
+StorageResult<void> remove_empty_folder(FileSystem& files, LogDirectory& directory,
+                                        const TopicPartition& partition) {
+  const std::string path = join_path(directory.path(), partition.to_string());
+  if (!exists(files, path)) return {};
+  directory.has_unsynced_removals = true;
+  auto done = files.remove_directory(path);
+  if (done) done = files.sync_directory(directory.path());
+  if (done) return {};
+  const StorageError error = to_storage_error(done.error());
+  return error.code == StorageErrorCode::kNoSpace ? std::unexpected(error) : StorageResult<void>();
+}
+
 }  // namespace
 
 // One of several folders of a partition.
@@ -521,6 +535,10 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
                                 ? preferred->second
                                 : log_dirs_.choose(directory_id);
   if (directory == nullptr) return fail(StorageErrorCode::kDirectoryOffline, "no log directory is online");
+  for (const auto& other : log_dirs_.all())
+    if (other.get() != directory && other->is_online() && other->holds_partitions)
+      if (auto done = remove_empty_folder(files_, *other, partition); !done)
+        return std::unexpected(done.error());
   if (auto done = checkpoints_.forget(*directory, partition); !done) return std::unexpected(done.error());
   if (auto done = directory->journal->forget(partition); !done) return std::unexpected(done.error());
   const std::string path = join_path(directory->path(), partition.to_string());

@@ -599,6 +599,19 @@ TEST_F(LogMove, ADirectoryThatReturnsToTheSettingsHasTheOlderCopy) {
   EXPECT_TRUE(partitions_in("/d1").at(0).ends_with("-stray"));
 }
 
+// A power loss can leave such a folder of a replica that has gone to other brokers.
+TEST_F(LogMove, AnEmptyFolderInAnotherDirectoryPreventsNoLaterStart) {
+  ASSERT_TRUE(files.make_directory("/d1/moved.x-y-3") && files.sync_directory("/d1"));
+  assigned = logs->log_dirs().online_ids().at(1);
+  auto log = logs->get_or_create(kMoved, Uuid::reserved(150), log_config, assigned).value();
+  ASSERT_EQ(directory_of(*log), "/d2");
+  fill(*log, 2);
+  ASSERT_TRUE(log->flush());
+  log.reset();
+  ASSERT_NO_FATAL_FAILURE(restart(CrashLoss::kAllUnsynced));
+  EXPECT_EQ(open_log()->log_end_offset(), 6);
+}
+
 TEST_F(LogMove, OfAFolderAndAnOperatorsCopyNeitherIsChosen) {
   for (const bool is_successor : {false, true})
     for (const bool is_copy_named : {false, true})
