@@ -39,17 +39,17 @@ constexpr std::string_view kFuture = "-future";
 constexpr std::size_t kJobsPerThread = 32;
 
 // A start leaves an empty folder alone if the broker lacks its partition. Beside a new folder in another
-// directory, it would prevent the next start. Fails only for a shortage.
-StorageResult<void> remove_empty_folder(FileSystem& files, LogDirectory& directory,
+// directory, it would prevent the next start. Returns whether a folder stays. Fails only for a shortage.
+StorageResult<bool> remove_empty_folder(FileSystem& files, LogDirectory& directory,
                                         const TopicPartition& partition) {
   const std::string path = join_path(directory.path(), partition.to_string());
-  if (!exists(files, path)) return {};
+  if (!exists(files, path)) return false;
   directory.has_unsynced_removals = true;
   auto done = files.remove_directory(path);
   if (done) done = files.sync_directory(directory.path());
-  if (done) return {};
+  if (done) return false;
   const StorageError error = to_storage_error(done.error());
-  return error.code == StorageErrorCode::kNoSpace ? std::unexpected(error) : StorageResult<void>();
+  return error.code == StorageErrorCode::kNoSpace ? std::unexpected(error) : StorageResult<bool>(true);
 }
 
 }  // namespace
@@ -392,9 +392,12 @@ void LogManager::load_partition(const Loading& loading, std::size_t job, const L
     const auto is_original = [&](const Loading::Job& other) {
       return other.partition == partition && !other.is_future();
     };
+    const bool has_original = is_future && std::ranges::any_of(loading.jobs, is_original);
+    // The move ends. If it is repeated, the next start must not find two copies.
+    if (has_original && !is_named && !is_stray)
+      deletions_.add_directory(join_path(directory->path(), name), clock_.monotonic_ms());
     // After a stop between the two renames of a move, an empty log would take the place of this only copy.
-    if (is_future && is_named && log_dirs_.offline_paths().empty() &&
-        std::ranges::none_of(loading.jobs, is_original))
+    if (is_future && is_named && !has_original && log_dirs_.offline_paths().empty())
       log_dirs_.set_offline(directory->path(), concat("cannot load ", name,
                                                       ", the only copy of its partition here: ", log.error(),
                                                       ". To give it up, move that folder away"));
@@ -535,10 +538,15 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
                                 ? preferred->second
                                 : log_dirs_.choose(directory_id);
   if (directory == nullptr) return fail(StorageErrorCode::kDirectoryOffline, "no log directory is online");
-  for (const auto& other : log_dirs_.all())
-    if (other.get() != directory && other->is_online() && other->holds_partitions)
-      if (auto done = remove_empty_folder(files_, *other, partition); !done)
-        return std::unexpected(done.error());
+  // A directory that is offline, or is no longer in log.dirs, may have an older folder of the partition.
+  bool is_successor =
+      !log_dirs_.offline_paths().empty() || (!directory_id.is_zero() && directory_id != directory->id());
+  for (const auto& other : log_dirs_.all()) {
+    if (other.get() == directory || !other->is_online() || !other->holds_partitions) continue;
+    const auto keeps_folder = remove_empty_folder(files_, *other, partition);
+    if (!keeps_folder) return std::unexpected(keeps_folder.error());
+    is_successor |= *keeps_folder;
+  }
   if (auto done = checkpoints_.forget(*directory, partition); !done) return std::unexpected(done.error());
   if (auto done = directory->journal->forget(partition); !done) return std::unexpected(done.error());
   const std::string path = join_path(directory->path(), partition.to_string());
@@ -552,9 +560,6 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
       log_dirs_.set_offline(directory->path(), made.error().to_string());
     return std::unexpected(to_storage_error(made.error()));
   }
-  // A directory that is offline, or is no longer in log.dirs, may have an older folder of the partition.
-  const bool is_successor =
-      !log_dirs_.offline_paths().empty() || (!directory_id.is_zero() && directory_id != directory->id());
   if (is_successor) mark_as_successor(files_, path, directory->id());
   auto log =
       open_log(environment_, {partition, topic_id, path}, std::move(config), {.is_new = true, .clean = true});
@@ -576,7 +581,8 @@ StorageResult<std::shared_ptr<Log>> LogManager::get_or_create(const TopicPartiti
 // Beside another folder of its partition, it would end the next start. A rename needs no descriptor.
 void LogManager::give_up_folder(const LogDirectory& directory, const TopicPartition& partition,
                                 const std::string& folder) {
-  if (remove_tree(files_, folder)) return;
+  // The next attempt can choose another directory, so a power loss must not bring the folder back.
+  if (remove_tree(files_, folder)) return void(files_.sync_directory(directory.path()));
   const std::string retired = join_path(directory.path(), free_name(partition.to_string(), "-delete"));
   if (files_.rename(folder, retired)) deletions_.add_directory(retired, clock_.monotonic_ms());
 }
@@ -655,7 +661,10 @@ StorageResult<bool> LogManager::begin_move(const TopicPartition& partition, cons
   if (current.log->is_offline()) return fail(StorageErrorCode::kDirectoryOffline, partition.to_string());
   const LogDirectory* under_way = entry.future ? entry.future->directory : nullptr;
   if (under_way == target) return true;
-  if (under_way != nullptr) drop_future(partition);
+  if (under_way != nullptr) {
+    drop_future(partition);
+    log_dirs_.sync_removals();  // A power loss must not leave two copies.
+  }
   if (current.directory == target) return false;
   if (entry.unloaded && entry.unloaded->directory == target) {
     const std::string folder = join_path(path, partition.to_string());

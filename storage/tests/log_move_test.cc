@@ -612,6 +612,41 @@ TEST_F(LogMove, AnEmptyFolderInAnotherDirectoryPreventsNoLaterStart) {
   EXPECT_EQ(open_log()->log_end_offset(), 6);
 }
 
+TEST_F(LogMove, AForgottenFolderInAnotherDirectoryIsTheOlderOne) {
+  files.put("/d1/moved.x-y-3/00000000000000000000.log", {});
+  assigned = logs->log_dirs().online_ids().at(1);
+  fill(*logs->get_or_create(kMoved, Uuid::reserved(150), log_config, assigned).value(), 2);
+  ASSERT_NO_FATAL_FAILURE(restart(CrashLoss::kNothing));
+  EXPECT_EQ(open_log()->log_end_offset(), 6);
+  EXPECT_TRUE(partitions_in("/d1").at(0).ends_with("-stray"));
+}
+
+TEST_F(LogMove, AMoveIsRepeatedAfterAStartCouldNotLoadItsCopy) {
+  int forgotten = 0;
+  for (std::uint64_t step = 1; !HasFailure(); ++step) {
+    start_anew();
+    fill(*open_log(), 12);
+    assigned = logs->directory_of(kMoved).value();
+    ASSERT_TRUE(logs->begin_move(kMoved, "/d2"));
+    copy_all();
+    logs.reset();
+    files.crash(CrashLoss::kNothing);
+    const std::uint64_t failing = files.operations() + step;
+    files.fail_at(failing, EMFILE);
+    {
+      LogManager next(files, clock, *random, {.directories = {"/d1", "/d2"}, .metadata_directory = {}});
+      const bool runs = next.open_directories("cluster", 1) && next.load(plan);
+      if (files.operations() < failing) break;
+      forgotten += runs && next.find(kMoved) && !next.move_of(kMoved);
+      next.delete_pending_files();
+      if (runs) (void)next.begin_move(kMoved, "/d2");
+    }
+    ASSERT_NO_FATAL_FAILURE(restart(CrashLoss::kNothing)) << step;
+    EXPECT_EQ(open_log()->log_end_offset(), 36) << step;
+  }
+  EXPECT_GT(forgotten, 0);
+}
+
 TEST_F(LogMove, OfAFolderAndAnOperatorsCopyNeitherIsChosen) {
   for (const bool is_successor : {false, true})
     for (const bool is_copy_named : {false, true})
