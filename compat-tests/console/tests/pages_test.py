@@ -31,7 +31,8 @@ def test_every_view_loads_and_fits_a_narrow_window(service, endpoint, open_tab, 
     for path in (*areas, *tabs, f"groups/{long}", "brokers/1"):
         page.visit(path)
         page.reload()
-        expect(page.locator("main :is(table, .timeline, .empty)").first).to_be_visible()
+        # After 10 s, the doctor has an article about the consumer, which does not poll.
+        expect(page.locator("main :is(table, article, .timeline, .empty)").first).to_be_visible()
         expect(page.locator(".loading:visible, main [role=alert]")).to_have_count(0)
         assert page.evaluate("document.documentElement.scrollWidth") <= 375, path
         if path.startswith("groups/"):  # no table needs scrolling
